@@ -24,6 +24,7 @@ import { bucketProblem } from "../requests/address-decoding.js";
 import type { Caller } from "../requests/caller.js";
 import { badRequest, internalFailure, isFailure } from "../requests/failure.js";
 import type { UnaryWork } from "../requests/unary-call.js";
+import { ofField } from "./change-refusal.js";
 
 const NAME = /^[A-Za-z0-9][A-Za-z0-9._@-]{0,63}$/;
 const PASSWORD_CHARACTERS = { least: 8, most: 256 };
@@ -75,7 +76,7 @@ export function accessCalls({ audit, isSignInRequired, node }: AccessCallParts):
     const deadlineMs = performance.now() + remainingMs;
     return (made: AccessChange, fields: object, answer: Changed): void => {
       const changed = (outcome: AccessOutcome): void => {
-        if (outcome.kind === "failed") return answer(outcome);
+        if (outcome.kind === "failed") return answer(ofField(fieldOf(made, node.present.access), outcome));
         audit.changed(caller.user, made.kind, fields);
         answer({ nodesLacking: [...outcome.lacking] });
       };
@@ -195,6 +196,13 @@ export function accessCalls({ audit, isSignInRequired, node }: AccessCallParts):
       changeFor(caller, remainingMs)({ kind: "remove-token", id }, { token: id }, answer);
     },
   };
+}
+
+/** The field of the request that is at fault if the list refuses this change. */
+function fieldOf(change: AccessChange, list: AccessList | undefined): string {
+  if (change.kind === "add-user" || change.kind === "remove-user") return "name";
+  if (change.kind === "remove-token") return "id";
+  return "right" in change && list?.user(change.user) !== undefined ? "right" : "user";
 }
 
 /** Users change how they sign in themselves; but a token that has leaked must end, so it makes no other one. */

@@ -1,12 +1,13 @@
 /** The methods of AdminService that list buckets and change their settings. */
 
-import type { AccessOutcome, Failure } from "../../replication/index.js";
+import type { AccessOutcome } from "../../replication/index.js";
 import type { admin, kv } from "../../wire/index.js";
 import type { AuditLog } from "../access/audit-log.js";
 import type { HostedNode } from "../host/node-host.js";
 import { bucketProblem } from "../requests/address-decoding.js";
-import { badRequest, reportFailure } from "../requests/failure.js";
+import { reportFailure } from "../requests/failure.js";
 import type { UnaryWork } from "../requests/unary-call.js";
+import { ofField } from "./change-refusal.js";
 
 /** Other members get this part of a call's time to list their buckets, and no more than the limit. */
 const MEMBERS_PART = 0.8;
@@ -50,7 +51,7 @@ export function bucketCalls({ audit, node }: BucketCallParts): BucketCalls {
       const problem = bucketProblem(bucket, "bucket");
       if (problem !== undefined) return answer(problem);
       const changed = (outcome: AccessOutcome): void => {
-        if (outcome.kind === "failed") return answer(ofSettings(outcome));
+        if (outcome.kind === "failed") return answer(ofField("settings", outcome));
         audit.changed(caller.user, "alter-bucket", { bucket, ...settings });
         answer({ nodesLacking: [...outcome.lacking] });
       };
@@ -61,10 +62,4 @@ export function bucketCalls({ audit, node }: BucketCallParts): BucketCalls {
       );
     },
   };
-}
-
-/** The node calls all that it was asked for `change`. The bucket has been checked by then, so the fault is in the settings. */
-function ofSettings(refusal: Failure): Failure {
-  if (refusal.metadata?.field !== "change") return refusal;
-  return badRequest("settings", refusal.message.replace(/^change: /, ""));
 }

@@ -5,6 +5,8 @@ import { AbsentNode } from "../../../../src/node/index.js";
 import { UserCaller } from "../../../../src/server/access/user-caller.js";
 import { accessCalls } from "../../../../src/server/admin/access-calls.js";
 import { listConflicts } from "../../../../src/server/admin/conflict-listing.js";
+import type { Caller } from "../../../../src/server/requests/caller.js";
+import { SimulatedCluster } from "../../../../src/simulator/index.js";
 
 const ANN = { name: "ann", id: "1", passwordHash: "of her old password" };
 
@@ -83,4 +85,34 @@ it("one user cannot fill the list with tokens, nor with the prefix of a right", 
     [{ message: expect.stringContaining("100 tokens") }],
     [{ reason: "BAD_REQUEST" }],
   ]);
+});
+
+it("a change that the list refuses names the field of the request that is at fault", () => {
+  const cluster = SimulatedCluster.ready();
+  const node = { present: cluster.node("us-1").api };
+  const calls = accessCalls({ node, audit: { changed: vi.fn() }, isSignInRequired: false });
+  const anybody = { refusal: () => undefined } as unknown as Caller;
+  const answerTo = <Name extends keyof typeof calls>(name: Name, request: object): unknown => {
+    const answer = vi.fn();
+    calls[name](request as never, 5_000, answer, anybody);
+    cluster.waitUntil("an answer", () => answer.mock.calls.length > 0);
+    return answer.mock.calls[0]?.[0];
+  };
+  const right = { verb: "VERB_READ", bucket: "b", prefix: Buffer.alloc(0) };
+  answerTo("AddUser", { name: "ann", password: "" });
+  for (const [call, request, field, problem] of [
+    ["AddUser", { name: "ann", password: "" }, "name", "there is a user ann already"],
+    ["RemoveUser", { name: "bob" }, "name", "there is no user bob"],
+    ["SetPassword", { user: "bob", password: "" }, "user", "there is no user bob"],
+    ["GrantRight", { user: "bob", right }, "user", "there is no user bob"],
+    ["RevokeRight", { user: "ann", right }, "right", "user ann does not have exactly this right"],
+    ["CreateToken", { user: "bob", days: 1, note: "" }, "user", "there is no user bob"],
+    ["RemoveToken", { id: "abc" }, "id", "there is no token abc"],
+  ] as const)
+    expect(answerTo(call, request)).toMatchObject({
+      reason: "BAD_REQUEST",
+      message: expect.stringMatching(`^${field}: ${problem}`),
+      metadata: { field },
+    });
+  cluster.stopAll();
 });
