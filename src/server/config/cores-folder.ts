@@ -84,11 +84,18 @@ export async function checkCoresFolder({
   return { isNew: made === undefined, kept };
 }
 
+/** Whether an operator has asked for every row of the node with this folder. The file in the folder of a host counts for all its cores. */
+export function savesEveryRow(folder: string): boolean {
+  const isAskedIn = (asked: string): boolean => existsSync(join(asked, QUARANTINE_ALL));
+  const host = dirname(folder);
+  return isAskedIn(folder) || (existsSync(join(host, CORES_FILE)) && isAskedIn(host));
+}
+
 /** Whether the node has left, and has saved every row if an operator has asked for that. */
 async function hasLeftForGood(coreFolder: string): Promise<boolean> {
   const left = `${coreFolder}${LEFT_SUFFIX}`;
   if (!existsSync(left)) return false;
-  if (!existsSync(join(coreFolder, QUARANTINE_ALL))) return true;
+  if (!savesEveryRow(coreFolder)) return true;
   return (await readFile(left, "utf8").catch(() => "")) === QUARANTINE_ALL;
 }
 
@@ -104,7 +111,7 @@ export async function noteCoreStore(coreFolder: string): Promise<void> {
 
 /** Notes that the node of a core is no member any more, and has saved what only it had. Never rejects: the next start tries again. */
 export async function noteCoreLeft(coreFolder: string): Promise<void> {
-  const saved = existsSync(join(coreFolder, QUARANTINE_ALL)) ? QUARANTINE_ALL : "";
+  const saved = savesEveryRow(coreFolder) ? QUARANTINE_ALL : "";
   await writeFile(`${coreFolder}${LEFT_SUFFIX}`, saved, { flush: true }).catch(() => undefined);
 }
 

@@ -12,14 +12,14 @@
 
 import { isUtf8 } from "node:buffer";
 import { createHash } from "node:crypto";
-import { createReadStream, existsSync } from "node:fs";
+import { createReadStream } from "node:fs";
 import { open, readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { formatDot, hlcWallMs } from "../../causality/index.js";
 import { leafOf } from "../../codec/index.js";
 import { DataType, ValueEncoding } from "../../crdt/index.js";
 import type { NodeApi, UnreplicatedWrite } from "../../node/index.js";
-import { QUARANTINE_ALL } from "../config/cores-folder.js";
+import { savesEveryRow } from "../config/cores-folder.js";
 
 const NAME = /^quarantine(?:-(\d{1,9}))?\.jsonl$/;
 const PARTIAL = "quarantine.partial";
@@ -37,7 +37,7 @@ export async function writeQuarantine(
   node: Pick<NodeApi, "unreplicated">,
 ): Promise<Quarantine> {
   const partial = join(folder, PARTIAL);
-  const writes = await writeAll(partial, nodeId, node, existsSync(join(folder, QUARANTINE_ALL)));
+  const writes = await writeAll(partial, nodeId, node, savesEveryRow(folder));
   const before = await lastQuarantine(folder);
   const isKnown = before !== undefined && (await isSame(partial, join(folder, before.name)));
   if (writes === 0 || isKnown) {

@@ -51,18 +51,21 @@ it("leaves out a core that has left", async () => {
   await expect(started()).rejects.toThrow(`no node of the data folder ${data} is a member`);
 });
 
-it("starts a core that has left once more if it is to save every row", async () => {
-  const data = await folders.make();
-  const started = async () => (await openCoresFolder(host(data, 2))).map(({ node }) => node);
-  await started();
-  const core = join(data, "core-1");
-  await mkdir(core);
-  await noteCoreLeft(core);
-  await writeFile(join(core, "quarantine-all"), "");
-  expect(await started()).toEqual(["local-1-core-1", "local-1-core-2"]);
-  await noteCoreLeft(core);
-  expect(await started()).toEqual(["local-1-core-2"]);
-});
+it.each(["core-1/quarantine-all", "quarantine-all"])(
+  "starts a core that has left once more if %s has it save every row",
+  async (file) => {
+    const data = await folders.make();
+    const started = async () => (await openCoresFolder(host(data, 2))).map(({ node }) => node);
+    await started();
+    const core = join(data, "core-1");
+    await mkdir(core);
+    await noteCoreLeft(core);
+    await writeFile(join(data, file), "");
+    expect(await started()).toEqual(["local-1-core-1", "local-1-core-2"]);
+    await noteCoreLeft(core);
+    expect(await started()).toEqual(["local-1-core-2"]);
+  },
+);
 
 it("is refused with another number of cores, and left as it was", async () => {
   const data = await folders.make();
