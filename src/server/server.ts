@@ -27,7 +27,7 @@ import { formatHostPort, type HostPort } from "./config/addresses.js";
 import { authorityFaults, certificateFaults, hostsOf } from "./config/certificate-faults.js";
 import { Certificates } from "./config/certificates.js";
 import { clusterIdOf, keptRejoining, layoutOf, noteStore } from "./config/cluster-layout.js";
-import { QUARANTINE_ALL, refuseCoresFolder } from "./config/cores-folder.js";
+import { QUARANTINE_ALL, refuseCoresFolder, savesEveryRow } from "./config/cores-folder.js";
 import { exposures } from "./config/exposure.js";
 import { completeConfig, type GivenConfig } from "./config/given-config.js";
 import type { ClusterConfig, ListenerName, ServerConfig } from "./config/server-config.js";
@@ -395,9 +395,13 @@ async function rescue(
   why: RescuedEnd["kind"],
   log: Log,
 ): Promise<Rescue> {
+  const isAll = savesEveryRow(dataFolder);
+  const more = isAll
+    ? ""
+    : `a copy on a member that is away counts as held, so keep this folder until that member is back, and start this node again if that member is removed; if a member has lost its disk since this node ran, create the file ${QUARANTINE_ALL} in this folder and start the node again, which saves every row; `;
   const rejoin =
     why === "removed"
-      ? `a copy on a member that is away counts as held, so keep this folder until that member is back, and start this node again if that member is removed; if a member has lost its disk since this node ran, create the file ${QUARANTINE_ALL} in this folder and start the node again, which saves every row; to use this machine again, start a node with an empty data folder and --join`
+      ? `${more}to use this machine again, start a node with an empty data folder and --join`
       : `move ${dataFolder} aside (with --cores, the folder of the whole host), start the node again while other members run, with --rejoin and the id of the cluster unless it has a member list, and then import what you want to keep`;
   try {
     const { file, writes } = await writeQuarantine(dataFolder, nodeId, node);
@@ -409,9 +413,12 @@ async function rescue(
     }
     log.warn(
       { file, writes },
-      `the node ${why === "removed" ? "was removed" : "has begun the cluster a second time"}; writes that no other member is known to have were saved to the quarantine file`,
+      `the node ${why === "removed" ? "was removed" : "has begun the cluster a second time"}; ${isAll ? "all its rows" : "writes that no other member is known to have"} were saved to the quarantine file`,
     );
-    const advice = `${writes === 1 ? "1 write" : `${writes} writes`} that no other member is known to have ${writes === 1 ? "was" : "were"} saved to ${file}: inspect the file with "atoll admin quarantine list --data ${dataFolder}"; ${rejoin}`;
+    const saved = isAll
+      ? `every row was saved, as the file ${QUARANTINE_ALL} asks,`
+      : `${writes === 1 ? "1 write" : `${writes} writes`} that no other member is known to have ${writes === 1 ? "was" : "were"} saved`;
+    const advice = `${saved} to ${file}: inspect the file with "atoll admin quarantine list --data ${dataFolder}"; ${rejoin}`;
     return { isNothingLost: false, advice };
   } catch (error) {
     const cause = error instanceof Error ? error.message : String(error);

@@ -1,5 +1,5 @@
 /** A dead member is removed by command, comes back, and leaves what only it has in quarantine. */
-import { readFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { atoll } from "./cli-fixture.js";
@@ -74,6 +74,12 @@ it("removes a dead member, refuses it when it is back, and saves what only it ha
   expect([twice.code, twice.stderr]).toEqual([1, expect.stringContaining(`${GONE} was removed by layout 2`)]);
   const again = await atoll(["admin", "quarantine", "list", "--json", ...data]);
   expect(again.stdout).toBe(list.stdout);
+
+  writeFileSync(join(folder, "data", "quarantine-all"), "");
+  await expect(cluster.local.start(GONE)).rejects.toThrow(`${GONE} was removed`);
+  const lastWords = readFileSync(join(folder, "output.log"), "utf8").split("\nerror: ").at(-1);
+  expect(lastWords).toContain("every row was saved, as the file quarantine-all asks");
+  expect(lastWords).not.toMatch(/no other member is known to have|create the file/);
 });
 
 it("warns of a removal that loses keys before anybody has confirmed it", async () => {
