@@ -16,7 +16,7 @@ import {
   status,
 } from "@grpc/grpc-js";
 import { FEATURE_LEVEL } from "../../codec/index.js";
-import type { Log } from "../../runtime/index.js";
+import { type Log, StoreError } from "../../runtime/index.js";
 import { cannotRead, codeOf, NodeDisk, packLayout, replaceDurably } from "../../runtime/node/index.js";
 import {
   decodeLayout,
@@ -135,7 +135,7 @@ export async function joinCluster(
   if (known !== undefined && stored?.mayBeOld === false && isLastMember(known, stored.layout))
     return await settleAlone(config, { nodeId: known.nodeId, layout: stored.layout }, log);
   // The request changes the cluster, so a node that could not start afterwards must not make it.
-  return await new NodeDisk(config.dataFolder, log).whileLocked(async () => {
+  return await whileLocked(config, log, async () => {
     await checkPorts(config);
     const request = await requestOf(config, cluster, known, stored);
     const asking = { ...showing, usesTls: config.tls !== undefined, stored, connectMs: new Map() };
@@ -216,9 +216,20 @@ function isLastMember({ layout, nodeId }: Joined, present: Layout): boolean {
   return isCurrent && present.members.every((member) => member.nodeId === nodeId);
 }
 
+/** Holds the lock of the data folder during the work. A node that runs waits for room on its disk, but this one ends. */
+async function whileLocked<T>({ dataFolder }: ServerConfig, log: Log, work: () => Promise<T>): Promise<T> {
+  try {
+    return await new NodeDisk(dataFolder, log).whileLocked(work);
+  } catch (error) {
+    if (!(error instanceof StoreError) || error.code !== "DISK_FULL") throw error;
+    const message = `the disk of the data folder ${dataFolder} is too full: make room, and start the node again`;
+    throw new Error(message, { cause: error });
+  }
+}
+
 /** Calls `keepAlone`, unless the folder or a port is in use. */
 function settleAlone(config: ServerConfig, last: Joined, log: Log): Promise<Joined> {
-  return new NodeDisk(config.dataFolder, log).whileLocked(async () => {
+  return whileLocked(config, log, async () => {
     await checkPorts(config);
     return keepAlone(config, last, log);
   });

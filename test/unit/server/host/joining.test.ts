@@ -18,6 +18,7 @@ import { findFreePorts } from "../../../../cluster/free-ports.js";
 import { FEATURE_LEVEL } from "../../../../src/codec/index.js";
 import { encodeMark } from "../../../../src/node/folder/mark.js";
 import { LAYOUT_KEY, sealLayout } from "../../../../src/node/folder/node-record.js";
+import { StoreError } from "../../../../src/runtime/index.js";
 import { NodeDisk, unpackLayout } from "../../../../src/runtime/node/index.js";
 import { parseConfig } from "../../../../src/server/config/config.js";
 import { adminPortRefusal } from "../../../../src/server/host/join-refusal.js";
@@ -82,6 +83,13 @@ it("a node that has joined does not start with the id of another cluster", async
   if (config.cluster.kind !== "join") throw new Error("it joins no cluster");
   const showing = { credentials: credentials.createInsecure(), adminToken: undefined, certificateFaults: [] };
   await expect(joinCluster(config, config.cluster, showing, SILENT)).rejects.toThrow("and not of other");
+});
+
+it("a node that ends because its disk is too full to join does not promise to try again", async () => {
+  const full = new StoreError("DISK_FULL", "the disk is too full: the node tries again once 1 MiB are free");
+  const locking = vi.spyOn(NodeDisk.prototype, "whileLocked").mockRejectedValue(full);
+  onTestFinished(() => locking.mockRestore());
+  await expect(comeBack(BEFORE)).rejects.toThrow(/is too full: make room, and start the node again$/);
 });
 
 /** The data folder of n2, which joined the cluster of `BEFORE`. */
