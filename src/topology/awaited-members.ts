@@ -13,6 +13,8 @@ export function awaitedMembers(view: LayoutView, isHere: Test): ReadonlySet<numb
   // Members leave last, and say before that they keep nothing for others.
   const isLast = moves.length === 0 || moves.some(({ step }) => step === "leave");
   const awaited = [...(isLast ? leaving : []), ...moves.flatMap((move) => awaitedBy(view, move, isHere))];
+  // Each step is a change of the layout, and needs the votes of a majority.
+  if (moves.length > 0 && members.length - away.size < majorityOf(members.length)) return away;
   return new Set(awaited.filter((member) => away.has(member)));
 }
 

@@ -1,5 +1,4 @@
 /** Faults of a host with a node for each core. Its nodes share one supply of power, one clock and one disk. */
-import type { Layout, Member } from "../../topology/index.js";
 import type { RunningNode } from "../cluster/cluster-processes.js";
 import { layoutOn } from "../ledgers/disk-layouts.js";
 import type { PlannedFault } from "../plan/plan.js";
@@ -15,13 +14,14 @@ export function coresOf(stage: FaultStage, node: RunningNode): RunningNode[] {
  * `downMs`. They are spared in three cases, in which the store promises nothing:
  *
  * - a machine has held two copies of a partition;
- * - this machine has removed members, and no other one knows of it;
+ * - only this machine has the latest layout;
  * - members are being given up, and the lost side could do the same once it has forgotten its votes.
  */
 export function loseDisk(stage: FaultStage, node: RunningNode, downMs: number): void {
   const cores = coresOf(stage, node).filter((each) => each === node || !each.isRemoved);
   const others = stage.nodes.filter((each) => !cores.includes(each));
-  const isSpared = stage.hasTwoCopiesOnOneDisk || stage.hasGivenUp || hasRemovedAlone(cores, others);
+  const isSpared =
+    stage.hasTwoCopiesOnOneDisk || stage.hasGivenUp || latestVersionAt(cores) > latestVersionAt(others);
   for (const core of isSpared ? [node] : cores) {
     stage.keeper.crash(core, { loseUnsynced: false }, downMs);
     core.host.disk.wipe();
@@ -29,17 +29,8 @@ export function loseDisk(stage: FaultStage, node: RunningNode, downMs: number): 
   }
 }
 
-/** Every other change of the layout has the vote of a second machine. */
-function hasRemovedAlone(cores: readonly RunningNode[], others: readonly RunningNode[]): boolean {
-  const [ours, theirs] = [latestLayoutAt(cores), latestLayoutAt(others)];
-  if (ours === undefined || ours.version <= (theirs?.version ?? 0)) return false;
-  const isKept = ({ number }: Member): boolean => ours.members.some((member) => member.number === number);
-  return theirs === undefined || !theirs.members.every(isKept);
-}
-
-function latestLayoutAt(nodes: readonly RunningNode[]): Layout | undefined {
-  const layouts = nodes.flatMap(({ host }) => layoutOn(host.disk) ?? []);
-  return layouts.sort((one, other) => other.version - one.version)[0];
+function latestVersionAt(nodes: readonly RunningNode[]): number {
+  return Math.max(0, ...nodes.map(({ host }) => layoutOn(host.disk)?.version ?? 0));
 }
 
 /** The first host of the planned node's region, which is the one with cores. */

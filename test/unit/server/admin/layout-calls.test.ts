@@ -197,3 +197,21 @@ describe("names the members that are away and keep a step from its end", () => {
     expect(awaited(step, ["n1"], [1])).toEqual(waitsFor);
   });
 });
+
+it.each([
+  [
+    ["n3", "n4"],
+    ["n3", "n4"],
+  ],
+  [["n4"], []],
+])("with %j of four members away, a move in which they have no part waits for %j", (away, waitsFor) => {
+  const all = members(4);
+  const layout: Layout = {
+    ...createLayout({ clusterId: "test", partitionCount: 1, replicasPerRegion: 1, members: all }),
+    ...{ version: 2, isManaged: true, replicaSets: [[1]] },
+    moves: [{ partition: 0, step: "copy", since: 2, replicas: [2] }],
+  };
+  const peers = all.map(({ nodeId }) => ({ nodeId, isAlive: !away.includes(nodeId) }));
+  const report = describeLayout({ layout, status: () => ({ peers }) as never }, "n1", new Map());
+  expect(report.waitsFor).toEqual(waitsFor);
+});
