@@ -1,5 +1,5 @@
 /** There is one layout of each version, whoever asks for changes, and whoever dies in the middle of one. */
-import { expect, it, onTestFinished, vi } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import type { LayoutOutcome, LayoutRequest } from "../../src/node/index.js";
 import { PeerLinks } from "../../src/replication/index.js";
 import { SimulatedCluster } from "../../src/simulator/index.js";
@@ -255,22 +255,75 @@ it("half of the members recall their votes while the other half tries to finish 
   cluster.stopAll();
 });
 
-it.each(["first", "later"])(
-  "a host with most of the members makes no %s change alone, but for the removal of a dead one",
-  (which) => {
+describe("a host with most of the members", () => {
+  const JOIN: LayoutRequest = {
+    kind: "join",
+    newcomer: {
+      region: "eu",
+      zone: "a",
+      host: "h",
+      nodeId: "new",
+      clientAddress: "h:1",
+      peerAddress: "h:2",
+      adminAddress: "h:3",
+    },
+    number: undefined,
+  };
+  const NEEDS_HOST = { message: expect.stringContaining("needs the vote of a second host") };
+
+  function removeDead(cluster: SimulatedCluster, nodeId: string): void {
+    const { api } = cluster.node("eu-1-core-1");
+    api.removeMember(nodeId, () => undefined);
+    cluster.waitUntil(
+      "it is removed",
+      () => api.layout.members.every((member) => member.nodeId !== nodeId),
+      10_000,
+    );
+  }
+
+  it("makes no first change alone, but for the removal of a dead one", () => {
     const cluster = SimulatedCluster.ready({ ...SHAPE, cores: 3 });
-    if (which === "later") expect(change(cluster, "eu-1-core-1", planning("eu-5", 2)).kind).toBe("changed");
     for (const nodeId of ["eu-4", "eu-5"]) cluster.kill(cluster.node(nodeId));
     cluster.runFor(5_000);
-    expect(change(cluster, "eu-1-core-1", planning("eu-4", 2))).toMatchObject({
-      message: expect.stringContaining("needs the vote of a second host"),
-    });
-    const { api } = cluster.node("eu-1-core-1");
-    api.removeMember("eu-4", () => undefined);
-    cluster.waitUntil("it is removed", () => api.layout.members.length === 4, 10_000);
+    expect(change(cluster, "eu-1-core-1", planning("eu-4", 2))).toMatchObject(NEEDS_HOST);
+    removeDead(cluster, "eu-4");
     cluster.stopAll();
-  },
-);
+  });
+
+  it("makes later changes alone, but takes no node in until the dead hosts are removed", () => {
+    const cluster = SimulatedCluster.ready({ ...SHAPE, cores: 3 });
+    expect(change(cluster, "eu-1-core-1", planning("eu-5", 2)).kind).toBe("changed");
+    for (const nodeId of ["eu-4", "eu-5"]) cluster.kill(cluster.node(nodeId));
+    cluster.runFor(15_000);
+    expect(change(cluster, "eu-1-core-1", planning("eu-4", 2)).kind).toBe("changed");
+    expect(change(cluster, "eu-1-core-1", JOIN)).toMatchObject(NEEDS_HOST);
+    for (const nodeId of ["eu-4", "eu-5"]) removeDead(cluster, nodeId);
+    expect(change(cluster, "eu-1-core-1", JOIN).kind).toBe("changed");
+    cluster.stopAll();
+  });
+
+  it("does not finish alone a join for which only its own cores have voted", () => {
+    let isVoting = false;
+    const cluster = SimulatedCluster.ready({
+      ...SHAPE,
+      cores: 3,
+      onMessage: (_from, _to, message) => {
+        isVoting ||= message.type === "vote-request" && message.layout.length > 0;
+      },
+    });
+    expect(change(cluster, "eu-1-core-1", planning("eu-5", 2)).kind).toBe("changed");
+    cluster.runFor(1_000);
+    isVoting = false;
+    ask(cluster, "eu-1-core-1", JOIN);
+    while (!isVoting) cluster.runFor(0.05);
+    for (const nodeId of ["eu-4", "eu-5"]) cluster.kill(cluster.node(nodeId));
+    cluster.runFor(15_000);
+    expect(change(cluster, "eu-1-core-2", planning("eu-4", 2)).kind).toBe("failed");
+    expect(cluster.view.layout.version).toBe(2);
+    removeDead(cluster, "eu-4");
+    cluster.stopAll();
+  });
+});
 
 it.each(["runs on", "crashes"])(
   "a member that has recalled its votes from those who were given up, and %s, votes once",

@@ -330,9 +330,11 @@ export class LayoutVotes {
       const isOurs = isDropped || last.layout.length === 0 || last.layout.equals(proposed);
       const bytes = isOurs ? proposed : last.layout;
       if (isOurs) asked();
-      this.#ask(proposal, { version, ballot, layout: bytes }, (votes) => {
+      const chosen = isOurs ? layout : decodeLayout(bytes);
+      // A layout that was found needs the hosts that it needed at first, unless a removal waits for it.
+      const voted = removesMembers(present, layout) ? proposal : { ...proposal, layout: chosen };
+      this.#ask(voted, { version, ballot, layout: bytes }, (votes) => {
         if (votes === undefined) return done(undefined);
-        const chosen = isOurs ? layout : decodeLayout(bytes);
         if (this.#isExpelledBy(chosen)) return done(undefined);
         // Others may have made this change and the next ones meanwhile.
         if (this.#environment.view.layout.version >= version) return done({ layout: chosen, isOurs });
@@ -477,7 +479,7 @@ export class LayoutVotes {
     if (2 * heard.length > voters.length && lacksOtherHost(heard, proposal, view))
       return failure(
         "LAYOUT_REFUSED",
-        `a change of the layout needs the vote of a second host, and these are not heard: ${namesOf(silent)}. Nothing was changed: start one of them, or remove them with \`atoll admin remove-member\``,
+        `this change of the layout needs the vote of a second host, and these are not heard: ${namesOf(silent)}. Nothing was changed: start one of them, or remove them with \`atoll admin remove-member\``,
       );
     const reasons = [
       ...(silent.length === 0 ? [] : [`; not heard, or of an earlier version: ${namesOf(silent)}`]),
@@ -511,24 +513,29 @@ function winsBallot(
 }
 
 /**
- * Whether only the cores of one host agree, although another host can vote. The cores lose their disk together, and only another host can
- * tell them afterwards what they have voted for.
+ * Whether only the cores of one host agree to a change that needs a second host. The cores lose their disk together, and only another member
+ * can tell them afterwards what they have voted for. The first change needs one, because they begin again with the layout of their member list.
+ * So does a change that takes a new node in, because that node would keep a layout, and no other member would know whom to ask for it.
  *
- * An operator has to be able to remove dead hosts, so a removal needs no other host. Neither is a host waited for of which a member asks to come
- * back, or one that has only joined: its cores join one after the other, and no data outlives the disk because of it.
+ * An operator has to be able to remove dead hosts. Neither is a host waited for of which a member asks to come back, or one that has only
+ * joined, because its cores join one after the other.
  */
 function lacksOtherHost(
   agreed: readonly number[],
   { emptied, layout, voters }: Proposal,
   view: LayoutView,
 ): boolean {
+  const isFirst = view.layout.version === 1;
+  const takesNodeIn = layout.members.some(({ number }) => view.memberByNumber(number) === undefined);
+  if (!(isFirst || takesNodeIn) || removesMembers(view.layout, layout)) return false;
   const agreeing = new Set(agreed.map((member) => view.machineOf(member)));
-  if (agreeing.size !== 1 || removesMembers(view.layout, layout)) return false;
   const canVote = ({ number }: Member): boolean => number !== emptied && voters.includes(number);
   const holdsData = ({ number }: Member): boolean => view.partitionsOf(number).length > 0;
   const counts = (cores: readonly Member[]): boolean =>
-    view.layout.version === 1 || agreeing.has(cores) || cores.some(holdsData);
-  return view.machines.filter((cores) => cores.every(canVote) && counts(cores)).length > 1;
+    isFirst || agreeing.has(cores) || cores.some(holdsData);
+  return (
+    agreeing.size === 1 && view.machines.filter((cores) => cores.every(canVote) && counts(cores)).length > 1
+  );
 }
 
 /** The promise that tells of the latest vote. */

@@ -919,19 +919,19 @@ export const MOVING: readonly Mutant[] = [
     name: "one-host-makes-the-first-change",
     rule: "layouts",
     why: "a majority of the members never loses its disks at once",
-    edits: [
-      {
-        file: VOTES,
-        find: "agreeing.size !== 1 ||",
-        replace: "view.layout.version === 1 || agreeing.size !== 1 ||",
-      },
-    ],
+    edits: [{ file: VOTES, find: "!(isFirst || takesNodeIn)", replace: "!takesNodeIn" }],
   },
   {
-    name: "one-host-makes-later-changes",
+    name: "one-host-takes-a-node-in",
     rule: "layouts",
     why: "the layouts that a host makes alone are lost with its disk, and nobody else has them",
-    edits: [{ file: VOTES, find: " || cores.some(holdsData);", replace: " && cores.some(holdsData);" }],
+    edits: [{ file: VOTES, find: "!(isFirst || takesNodeIn)", replace: "!isFirst" }],
+  },
+  {
+    name: "one-host-finishes-a-join",
+    rule: "layouts",
+    why: "a ballot needs the hosts that the proposer's own change needs",
+    edits: [{ file: VOTES, find: "this.#ask(voted, {", replace: "this.#ask(proposal ?? voted, {" }],
   },
   {
     name: "outbid-recall-waits",
