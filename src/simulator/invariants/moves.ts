@@ -109,7 +109,10 @@ export class MoveChecks {
       if (move?.since === next.version) this.#stepBegan(move, previous, next);
       for (const member of countedIn(previous, partition)) {
         const name = `${partition}/${member}`;
-        if (present.includes(member) || (move?.step === "both" && move.replicas.includes(member))) continue;
+        if (present.includes(member) || (move?.step === "both" && move.replicas.includes(member))) {
+          this.#owed.delete(name);
+          continue;
+        }
         if (!this.#owed.has(name)) this.#owed.set(name, this.#clocks.clockOf(member, partition));
         if (move?.step === "leave" && move.replicas.includes(member)) continue;
         if (next.version !== this.#removedIn)
@@ -128,6 +131,15 @@ export class MoveChecks {
       return hadIt && !isMinterAlone && group.length > 1 && group.includes(member);
     });
     this.#lost.set(member, { version: layout.version, writes });
+    for (const [partition, set] of layout.replicaSets.entries())
+      if (set.every((each) => each === member)) this.#forgetWrites(partition);
+  }
+
+  /** The only replica of the partition has lost its disk, so later replicas cannot get these writes. */
+  #forgetWrites(partition: number): void {
+    for (const [name, write] of this.#lastWrites)
+      if (write.partition === partition) this.#lastWrites.delete(name);
+    this.#beforeBoth.delete(partition);
   }
 
   /** @param layout the one by which the member goes */
@@ -150,12 +162,14 @@ export class MoveChecks {
     if (first !== undefined) throw new Violation("moves", first);
   }
 
-  /** A replica that takes the place of a dead one has nothing at first, and votes in no read. So only later writes are checked. */
+  /**
+   * A replica that takes the place of a dead one has nothing at first, and votes in no read. So only later writes are checked. A former
+   * replica still owes what it had when its last step began, and no more.
+   */
   #beginAnew({ version }: Layout): void {
     this.#removedIn = version;
     this.#lastWrites.clear();
     this.#beforeBoth.clear();
-    this.#owed.clear();
     this.#lost.clear();
   }
 
