@@ -83,8 +83,11 @@ export interface NodeCalls {
     metadata: Metadata,
     options: CallOptions,
   ) => ClientReadableStream<kv.WatchResponse__Output>;
-  /** How much has come of a long message over the connection of the scans. 0 if none is coming in. */
+  /** How much has come of a long message over the connections of the scans. 0 if none is coming in. */
   readonly arrivedBytes: () => number;
   /** Shows the wait for a page of a stream as a span, as every other call does by itself. */
   traced<Reply>(method: string, options: AttemptOptions, done: AttemptCallback<Reply>): TracedAttempt<Reply>;
 }
+
+/** The part of it that may take another connection than the other calls. */
+export type StreamCalls = Pick<NodeCalls, "arrivedBytes" | "scan" | "watch">;

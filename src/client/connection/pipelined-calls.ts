@@ -4,7 +4,14 @@ import { kvService } from "../../wire/index.js";
 import { type KvStub, SMALL_REQUEST_BYTES_MAX } from "../channels/channel.js";
 import type { Authorization } from "../options/sign-in.js";
 import { LargeRequests } from "./large-requests.js";
-import type { AttemptCall, AttemptCallback, AttemptOptions, NodeCall, NodeCalls } from "./node-calls.js";
+import type {
+  AttemptCall,
+  AttemptCallback,
+  AttemptOptions,
+  NodeCall,
+  NodeCalls,
+  StreamCalls,
+} from "./node-calls.js";
 import { Pipeline } from "./pipeline.js";
 import type { PipelinedOperation } from "./pipelined-operation.js";
 import { CallOperation, GetOperation, PutOperation } from "./pipelined-operations.js";
@@ -55,12 +62,7 @@ export class PipelinedCalls implements NodeCalls {
    * @param clusterId a node of another one does nothing for this client
    * @param authorization the one with which the stub signs in
    */
-  constructor(
-    stub: KvStub,
-    clusterId: string,
-    watches: Pick<NodeCalls, "scan" | "watch">,
-    authorization?: Authorization,
-  ) {
+  constructor(stub: KvStub, clusterId: string, watches: StreamCalls, authorization?: Authorization) {
     this.#authorization = authorization;
     this.#stub = stub;
     this.#clusterId = clusterId;

@@ -1,10 +1,17 @@
 /** The methods of a node, each as a gRPC call of its own. */
 import { type CallOptions, InterceptingCall, type Metadata } from "@grpc/grpc-js";
 import type { kv } from "../../wire/index.js";
-import { arrivedBytes, type KvStub } from "../channels/channel.js";
+import type { KvStub } from "../channels/channel.js";
 import { valueRead, valueWritten, wirePutTerms, wireValue } from "../values/values.js";
 import { readOptions, writeOptions } from "./call-terms.js";
-import type { AttemptCall, AttemptCallback, AttemptOptions, NodeCall, NodeCalls } from "./node-calls.js";
+import type {
+  AttemptCall,
+  AttemptCallback,
+  AttemptOptions,
+  NodeCall,
+  NodeCalls,
+  StreamCalls,
+} from "./node-calls.js";
 import { tracedAttempt } from "./traced-attempt.js";
 
 function grpcOptions({ deadlineMs, onSent }: AttemptOptions): CallOptions {
@@ -30,7 +37,7 @@ class SentCall extends InterceptingCall {
   }
 }
 
-export function unaryCalls(stub: KvStub, watches: Pick<NodeCalls, "scan" | "watch">): NodeCalls {
+export function unaryCalls(stub: KvStub, watches: StreamCalls): NodeCalls {
   const call =
     <Request, Reply>(name: string, send: UnaryMethod<Request, Reply>): NodeCall<Request, Reply> =>
     (request, options, given) => {
@@ -61,7 +68,7 @@ export function unaryCalls(stub: KvStub, watches: Pick<NodeCalls, "scan" | "watc
     getLayout: call("GetLayout", stub.getLayout.bind(stub)),
     scan: watches.scan,
     watch: watches.watch,
-    arrivedBytes: () => arrivedBytes(stub),
+    arrivedBytes: watches.arrivedBytes,
     traced: (method, options, done) => tracedAttempt(method, stub, options, done),
   };
 }

@@ -12,13 +12,19 @@ beforeEach(() => void vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", 
 afterEach(() => void vi.useRealTimers());
 
 /** The first of two pages has come. The second one has 100,000 bytes. */
-async function scanning(bytesPerSecond: number, timeoutMs = 15_000) {
+async function scanning(bytesPerSecond: number, timeoutMs = 15_000, isCrowded = false) {
   const cluster = await FakeCluster.start({ eu: 1 }, 1);
   const node = cluster.node("eu-1");
   const line = await SlowLine.to(node.address);
   vi.spyOn(node, "address", "get").mockReturnValue(line.address);
   const bucket = (await cluster.connect({ timeoutMs })).register<string>("b");
   for (const key of ["a", "b", "c"]) await bucket.put(key, key === "c" ? "v".repeat(100_000) : "v");
+  if (isCrowded) {
+    node.crowdedPeer = "next";
+    await expect(bucket.scan().next()).rejects.toMatchObject({ reason: "OVERLOADED" });
+    // The spare connection is made while the line is still fast.
+    await bucket.scan({ limit: 1 }).next();
+  }
   line.bytesPerSecond = bytesPerSecond;
   const scan = bucket.scan();
   const first = scan.next();
@@ -36,6 +42,13 @@ it("a scan waits for a page that is still arriving", async () => {
   const { asked, last, line } = await scanning(10_000);
   await line.pass(15);
   expect([await last, asked()]).toEqual(["c", 1]);
+});
+
+it("a scan waits for a page that is still arriving over the spare connection", async () => {
+  const { asked, last, line } = await scanning(10_000, 15_000, true);
+  const askedBefore = asked();
+  await line.pass(15);
+  expect([await last, asked()]).toEqual(["c", askedBefore]);
 });
 
 it("a scan waits no longer than its timeout for a page that is still arriving", async () => {

@@ -32,7 +32,7 @@ it("a large request counts as sent only once the connection has taken it", async
   };
   const request = { address: { key: Buffer.alloc(bytes) } };
   await new Promise((done) =>
-    unaryCalls(stub, { scan: vi.fn(), watch: vi.fn() }).get(request, options, done),
+    unaryCalls(stub, { arrivedBytes: vi.fn(), scan: vi.fn(), watch: vi.fn() }).get(request, options, done),
   );
   expect(arrivedWhenSent).toHaveLength(1);
   expect(arrivedWhenSent[0]).toBeGreaterThan(bytes / 2);

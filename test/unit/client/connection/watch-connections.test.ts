@@ -1,5 +1,5 @@
 import { EventEmitter } from "node:events";
-import { Metadata } from "@grpc/grpc-js";
+import { Metadata, status } from "@grpc/grpc-js";
 import { expect, it, vi } from "vitest";
 import type { KvStub } from "../../../../src/client/channels/channel.js";
 import { WatchConnections } from "../../../../src/client/connection/watch-connections.js";
@@ -60,3 +60,35 @@ it.each([true, false])(
     await vi.waitFor(() => expect(node.connections).toEqual([]), { timeout: 10_000 });
   },
 );
+
+it.each([true, false])(
+  "a scan that was refused is repeated over a connection that no subscription uses, with pipelining %s",
+  async (pipelining) => {
+    const cluster = await FakeCluster.start({ eu: 1 });
+    const node = cluster.node("eu-1");
+    const db = await cluster.connect({ pipelining });
+    const bucket = db.register("b");
+    await bucket.put("k", 1);
+    node.crowdedPeer = "next";
+    await expect(bucket.scan().next()).rejects.toMatchObject({ reason: "OVERLOADED" });
+    expect((await bucket.scan().next()).value?.key).toBe("k");
+    await expect(db.subscriptions()).rejects.toMatchObject({ reason: "OVERLOADED" });
+
+    // The scans of the program may fill their own connection, too.
+    node.crowdedPeer = "next";
+    await expect(bucket.scan().next()).rejects.toMatchObject({ reason: "OVERLOADED" });
+    expect(await db.subscriptions()).toEqual([]);
+    await db.close();
+    await vi.waitFor(() => expect(node.connections).toEqual([]), { timeout: 10_000 });
+  },
+);
+
+it("the existing values of a share stay on the first connection, where they hold up no scan of the program", () => {
+  const scan = vi.fn(() => new EventEmitter());
+  const open = vi.fn();
+  const watches = new WatchConnections({ scan } as unknown as KvStub, open);
+  const request = { bucket: "b", share: { index: 0, count: 16 } };
+  watches.scan(request, new Metadata(), {}).emit("status", { code: status.RESOURCE_EXHAUSTED });
+  watches.scan(request, new Metadata(), {});
+  expect([scan.mock.calls.length, open.mock.calls.length]).toEqual([2, 0]);
+});
