@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /** The entry point of the `atoll` command; `program.ts` defines its verbs. */
 import { fstatSync, writeFileSync } from "node:fs";
-import { EXIT } from "./failure.js";
+import { outputFailed } from "./output-failure.js";
 import { runProgram } from "./program.js";
 import { heedEarlySignals } from "./start/early-signals.js";
 
@@ -19,12 +19,7 @@ if (fstatSync(process.stdout.fd).isFile())
     done();
   };
 
-// The reader of our output may have closed the pipe (`atoll export … | head`): exit without a message. Any other
-// failure, such as a full disk, is named.
-process.stdout.on("error", (error: NodeJS.ErrnoException) => {
-  if (error.code !== "EPIPE") process.stderr.write(`error: the output cannot be written: ${error.message}\n`);
-  process.exit(EXIT.failed);
-});
+process.stdout.on("error", outputFailed);
 
 // Without a reader for messages, as after a terminal was closed, a command goes on to its end: it may have nodes to stop.
 process.stderr.on("error", () => {});

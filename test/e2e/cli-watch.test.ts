@@ -1,5 +1,6 @@
 /** `atoll watch` against a real node. */
 import { once } from "node:events";
+import type { Readable } from "node:stream";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { z } from "zod";
 import { type AtollClient, connect, counter, register } from "../../src/client/index.js";
@@ -89,6 +90,22 @@ describe("a watch", () => {
     const second = await run(/^token: (\S+)/.exec(first.stderr)?.[1]);
     expect([first.stdout, second.stdout]).toEqual(["put\t{t}a\t1\n", "put\t{t}b\t1\n"]);
   });
+
+  it.each([[[]], [["--json"]]])(
+    "leaves its subscription when the reader has closed the pipe, and the line that it could not write comes again: %j",
+    async (flags: string[]) => {
+      const name = `piped${flags.length}`;
+      await db.register(name).put("read", 1);
+      const watch = begin("register", name, "--as", name, "--existing", ...flags);
+      const stdout = watch.child.stdout as Readable;
+      await once(stdout, "data");
+      await once(stdout.destroy(), "close");
+      await db.register(name).put("unread", 2);
+      expect(await watch.ended).toMatchObject({ code: 1, stderr: "" });
+      expect((await db.subscriptions()).find((each) => each.name === name)?.consumers).toBe(0);
+      for await (const { key } of db.subscribe(name, db.register(name))) if (key === "unread") break;
+    },
+  );
 
   it("prints one document a line, the last of them the token", async () => {
     await db.counter("views").add("home", 3);

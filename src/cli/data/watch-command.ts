@@ -16,6 +16,7 @@ import { failureOf, withClient } from "../client-session.js";
 import { beginDocument } from "../failure.js";
 import { jsonText } from "../json-text.js";
 import { wholeNumberIn } from "../number-options.js";
+import { outlastOutput } from "../output-failure.js";
 import { printPaced } from "../paced-output.js";
 import { interruptOnSignals } from "../stop-on-signals.js";
 import { showInLine, textOrBytes, toJson } from "./json-value.js";
@@ -40,6 +41,7 @@ and value of the leaf. Control characters such as line breaks and tabs are shown
 appear as one change. At the end a token is printed on stderr: resume with --since.
 With --as NAME the cluster keeps the position. Commands and programs that use the same name share the changes, and the next one
 continues where they were. A change counts as done once its line is written. A new subscription begins now, or with --existing.
+If the reader closes the pipe, the command leaves the subscription at its next line, with exit code 1. That line comes again.
 There is no token then: with --json it is null. "atoll subscription list" shows how far each one is.
 With --json, each line is a document. A change is {kind, key, initial, hlc, dots}, and in addition for a register {value,
 context}, for a multi {values, context}, for a counter or a flag {value}, for a set {member}, for a map {path, type} with
@@ -203,8 +205,8 @@ async function show({ changes, watch }: Opened, flags: WatchFlags): Promise<void
   const isJson = flags.json === true;
   const signals = interruptOnSignals(() => watch.return().then(() => undefined));
   const end = (): void => void watch.return();
-  // The reader has closed the pipe, as `head` does.
-  process.stdout.once("error", end);
+  // A consumer has to leave its subscription, also if the reader has closed the pipe, as `head` does.
+  const lasting = outlastOutput();
   let timer: NodeJS.Timeout | undefined;
   let hasBegun = false;
   let undecoded: AtollError | undefined;
@@ -229,16 +231,17 @@ async function show({ changes, watch }: Opened, flags: WatchFlags): Promise<void
     if (isJson) await printPaced(`${JSON.stringify({ token: token ?? null, ...failure })}\n`);
     else if (token !== undefined) process.stderr.write(`token: ${token}\n`);
   } catch (thrown) {
+    if (lasting.hasOutputFailed) return;
     const error = AtollError.from(thrown);
     if (isJson) beginDocument();
-    if (isJson) await printPaced(`${JSON.stringify(failureOf(error).document)}\n`);
+    if (isJson) await printPaced(`${JSON.stringify(failureOf(error).document)}\n`).catch(() => undefined);
     else if (hasBegun && watch.token !== undefined) process.stderr.write(`token: ${watch.token}\n`);
     throw error;
   } finally {
     clearTimeout(timer);
     clearInterval(cutTimer);
     signals.close();
-    process.stdout.off("error", end);
+    lasting.close();
     await watch.return();
   }
 }
