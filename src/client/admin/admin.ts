@@ -10,6 +10,7 @@ import { withTlsTold } from "../channels/tls-probe.js";
 import { isWrongAddress, withAddress } from "../channels/transport-messages.js";
 import { AtollError } from "../errors/atoll-error.js";
 import { attemptFailure } from "../errors/attempt-failure.js";
+import { clientClosed } from "../errors/failure-messages.js";
 import { onAbort } from "../options/on-abort.js";
 import { checkOptions, optionNames, SIGN_IN_OPTIONS } from "../options/option-names.js";
 import { checkEndpoint, checkTimeoutMs, TIMEOUT_MS_DEFAULT, type TlsOptions } from "../options/settings.js";
@@ -64,6 +65,7 @@ export class AdminClient implements AsyncDisposable {
   readonly #usesTls: boolean;
   readonly #ownExpiry: OwnExpiry;
   readonly #stub: InstanceType<typeof AdminServiceClient>;
+  #isClosed = false;
   /** The users of the cluster, their rights and their tokens. */
   readonly access: AccessAdmin;
   /** Who holds the data, and who is to hold it. */
@@ -187,7 +189,7 @@ export class AdminClient implements AsyncDisposable {
   async repair(options: AdminRepairOptions = {}): Promise<RepairProgress> {
     checkOptions(options, REPAIR_OPTIONS);
     const { full = false, signal, timeoutMs, onProgress } = options;
-    if (signal?.aborted) throw AtollError.cancelled(signal.reason);
+    this.#checkWanted(signal);
     const deadline =
       timeoutMs === undefined ? {} : { deadline: new Date(Date.now() + checkTimeoutMs(timeoutMs)) };
     const call = this.#stub.repair({ isFull: full }, deadline);
@@ -283,14 +285,21 @@ export class AdminClient implements AsyncDisposable {
     return layout;
   }
 
-  /** Closes the connection. Idempotent. */
+  /** Refuses further calls, and closes the connection. It does not wait for calls under way, which may fail. Idempotent. */
   async close(): Promise<void> {
+    this.#isClosed = true;
     closeStub(this.#stub);
   }
 
   /** `close`, for `await using`. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  /** @throws AtollError CANCELLED if the signal has fired, FAILED_PRECONDITION if the client is closed */
+  #checkWanted(signal: AbortSignal | undefined): void {
+    if (signal?.aborted) throw AtollError.cancelled(signal.reason);
+    if (this.#isClosed) throw clientClosed("connectAdmin");
   }
 
   /** @param kind The failure of a change says whether it may have been made. */
@@ -301,7 +310,7 @@ export class AdminClient implements AsyncDisposable {
   ): Promise<Reply> {
     const timeoutMs = checkTimeoutMs(options.timeoutMs ?? TIMEOUT_MS_DEFAULT);
     const { signal } = options;
-    if (signal?.aborted) throw AtollError.cancelled(signal.reason);
+    this.#checkWanted(signal);
     let unheed: (() => void) | undefined;
     try {
       return await new Promise<Reply>((resolve, reject) => {

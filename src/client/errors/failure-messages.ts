@@ -97,6 +97,15 @@ export function isLackOfFeature({ metadata, reason }: AtollError): boolean {
   return reason === "UNIMPLEMENTED" && metadata.feature !== undefined;
 }
 
+/** @param connect the function that makes another client */
+export function clientClosed(connect = "connect"): AtollError {
+  return new AtollError({
+    code: "FAILED_PRECONDITION",
+    reason: undefined,
+    message: `the client is closed: call ${connect} again`,
+  });
+}
+
 export function noCandidates(): AtollError {
   return new AtollError({
     code: "UNAVAILABLE",

@@ -6,6 +6,7 @@ import { type kv, presentTrace } from "../../wire/index.js";
 import type { CallTerms } from "../connection/call-terms.js";
 import { AtollError } from "../errors/atoll-error.js";
 import { attemptFailure } from "../errors/attempt-failure.js";
+import { clientClosed } from "../errors/failure-messages.js";
 import { type Consistency, wireConsistency } from "../options/consistency.js";
 import { checkTimeoutMs, type UpdateOptions } from "../options/settings.js";
 import { checkIdempotencyKey } from "../values/request-id.js";
@@ -348,14 +349,6 @@ function unsent(
   error: AtollError,
 ): AtollError {
   return isWrite && terms.request?.isFirst === false ? error.asMaybeApplied() : error;
-}
-
-function clientClosed(): AtollError {
-  return new AtollError({
-    code: "FAILED_PRECONDITION",
-    reason: undefined,
-    message: "the client is closed: call connect again",
-  });
 }
 
 function tooManyCalls(): AtollError {

@@ -210,4 +210,13 @@ describe("the failure of an admin call", () => {
     for (const change of changes) await expect(change(client)).rejects.toMatchObject({ maybeApplied });
     await expect(client.access.users()).rejects.toMatchObject({ maybeApplied: false });
   });
+
+  it("says that it is closed, and that nothing was changed", async () => {
+    const client = await adminOf({});
+    await client.close();
+    const closed = { name: "AtollError", code: "FAILED_PRECONDITION", maybeApplied: false };
+    for (const change of changes) await expect(change(client)).rejects.toMatchObject(closed);
+    await expect(client.status()).rejects.toMatchObject(closed);
+    await expect(client.repair()).rejects.toMatchObject(closed);
+  });
 });
