@@ -294,6 +294,20 @@ describe("the SDK and a node agree on", () => {
     expect(await session.counter("shop").get("{u1}:orders")).toBe(2);
   });
 
+  it("which item of a batch is invalid, although the batch travels in several requests", async () => {
+    const keys = [...Array.from({ length: 130 }, (_, at) => `k${at}`), "k".repeat(4_097)];
+    const bucket = db.register("numbered");
+    const naming = (field: string) => ({
+      error: { reason: "BAD_REQUEST", metadata: { field }, message: expect.stringContaining(`${field}: `) },
+    });
+    const written = await bucket.putMany(keys.map((key) => ({ key, value: 1 })));
+    expect(written[130]).toMatchObject(naming("items[130].put.address.key"));
+    expect((await bucket.getMany(keys))[130]).toMatchObject(naming("addresses[130].key"));
+    // The empty key is not even sent.
+    const added = await db.batch((to) => ["", ...keys].map((key) => to.counter("numbered").add(key)));
+    expect(added[131]).toMatchObject(naming("items[131].update.address.key"));
+  });
+
   it("what a put may be bound to", async () => {
     for (const bucket of [db.register<string>("slots"), db.multi<string>("slots")]) {
       const first = await bucket.put("s1", "ada", { ifAbsent: true });

@@ -5,6 +5,7 @@
 import type { kv } from "../../wire/index.js";
 import { type CallTerms, readOptions, writeOptions } from "../connection/call-terms.js";
 import { AtollError } from "../errors/atoll-error.js";
+import { atPosition } from "../errors/failure-messages.js";
 import { given } from "../options/given.js";
 import { CALL_OPTIONS, checkOptions, PUT_MANY_OPTIONS } from "../options/option-names.js";
 import { type CallOptions, checkTtl, type Lifetime, type RequestOptions } from "../options/settings.js";
@@ -137,10 +138,11 @@ export async function runPrepared<Input, Payload, Result>(
   const results = (
     await run(prepared.filter((item): item is BatchItem<Payload> => !(item instanceof AtollError)))
   ).values();
-  return prepared.map((item) => {
+  return prepared.map((item, index) => {
     if (item instanceof AtollError) return item;
     const next = results.next();
-    return next.done === true ? AtollError.from(new Error("a batch lost a result")) : next.value;
+    if (next.done === true) return AtollError.from(new Error("a batch lost a result"));
+    return next.value instanceof AtollError ? atPosition(next.value, index) : next.value;
   });
 }
 

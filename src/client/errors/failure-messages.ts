@@ -73,6 +73,15 @@ export function afterDeletes(error: AtollError, count: number): AtollError {
   ).asMaybeApplied();
 }
 
+/** A node names an item by its position in the request, which has only some items of a batch. This names it by its position in the batch. */
+export function atPosition(error: AtollError, index: number): AtollError {
+  const { cause, code, maybeApplied, metadata, reason } = error;
+  if (metadata.field === undefined) return error;
+  const field = metadata.field.replace(/^(items|addresses)\[\d+\]/, `$1[${index}]`);
+  const message = error.message.replace(metadata.field, field);
+  return new AtollError({ code, reason, message, metadata: { ...metadata, field }, maybeApplied, cause });
+}
+
 function reworded({ cause, code, message, metadata, reason }: AtollError, more: string): AtollError {
   return new AtollError({ code, reason, message: `${message}; ${more}`, metadata, cause });
 }
