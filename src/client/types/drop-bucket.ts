@@ -4,6 +4,7 @@ import type { WriteResult } from "../calls/results.js";
 import type { ByteKeys, Scan, ScanOptions } from "../calls/scan.js";
 import { AtollError } from "../errors/atoll-error.js";
 import { afterDeletes } from "../errors/failure-messages.js";
+import { given } from "../options/given.js";
 import type { Buckets } from "./buckets.js";
 
 /** The most attempts of a delete that ends with `MAYBE_APPLIED`. */
@@ -20,6 +21,11 @@ export async function dropBucket(
   name: string,
   deleted: (count: number) => void,
 ): Promise<number> {
+  if (typeof deleted !== "function")
+    throw AtollError.invalid(
+      "deleted",
+      `deleted is ${given(deleted)}: give a function, or leave it out; a drop takes no options`,
+    );
   let count = 0;
   try {
     for (const { keys, remove } of handlesOf(buckets, name))

@@ -20,6 +20,16 @@ it("deletes the keys of a bucket of all types, and leaves other buckets alone", 
   expect(await db.dropBucket("b")).toBe(0);
 });
 
+it("refuses options in the place of its callback before it deletes a key", async () => {
+  const cluster = await FakeCluster.start({ eu: 1 });
+  const db = await cluster.connect();
+  await db.register("b").put("r", 1);
+  // @ts-expect-error Plain JavaScript has no such check.
+  const dropped = db.dropBucket("b", { signal: AbortSignal.abort() });
+  await expect(dropped).rejects.toMatchObject({ code: "INVALID_ARGUMENT", metadata: { field: "deleted" } });
+  expect(await db.register("b").get("r")).toMatchObject({ found: true });
+});
+
 it("says how many keys it had deleted when it fails", async () => {
   const cluster = await FakeCluster.start({ eu: 1 });
   const db = await cluster.connect();
