@@ -1,4 +1,5 @@
 /** Faults of a host with a node for each core. Its nodes share one supply of power, one clock and one disk. */
+import type { Layout } from "../../topology/index.js";
 import type { RunningNode } from "../cluster/cluster-processes.js";
 import { layoutOn } from "../ledgers/disk-layouts.js";
 import type { PlannedFault } from "../plan/plan.js";
@@ -16,12 +17,15 @@ export function coresOf(stage: FaultStage, node: RunningNode): RunningNode[] {
  * - a machine has held two copies of a partition;
  * - only this machine has the latest layout;
  * - members are being given up, and the lost side could do the same once it has forgotten its votes.
+ *
+ * Nothing is emptied if moves have left the only copy of a partition to the host. Runs that begin with a single copy lose no disk either.
  */
 export function loseDisk(stage: FaultStage, node: RunningNode, downMs: number): void {
   const cores = coresOf(stage, node).filter((each) => each === node || !each.isRemoved);
   const others = stage.nodes.filter((each) => !cores.includes(each));
-  const isSpared =
-    stage.hasTwoCopiesOnOneDisk || stage.hasGivenUp || latestVersionAt(cores) > latestVersionAt(others);
+  if (holdOnlyCopy(cores, latestLayoutAt(stage.nodes))) return;
+  const versionAt = (nodes: readonly RunningNode[]): number => latestLayoutAt(nodes)?.version ?? 0;
+  const isSpared = stage.hasTwoCopiesOnOneDisk || stage.hasGivenUp || versionAt(cores) > versionAt(others);
   for (const core of isSpared ? [node] : cores) {
     stage.keeper.crash(core, { loseUnsynced: false }, downMs);
     core.host.disk.wipe();
@@ -29,8 +33,15 @@ export function loseDisk(stage: FaultStage, node: RunningNode, downMs: number): 
   }
 }
 
-function latestVersionAt(nodes: readonly RunningNode[]): number {
-  return Math.max(0, ...nodes.map(({ host }) => layoutOn(host.disk)?.version ?? 0));
+function holdOnlyCopy(cores: readonly RunningNode[], layout: Layout | undefined): boolean {
+  const isOnlyCopy = (set: readonly number[]): boolean =>
+    set.length === 1 && cores.some(({ member }) => set.includes(member.number));
+  return layout?.replicaSets.some(isOnlyCopy) === true;
+}
+
+function latestLayoutAt(nodes: readonly RunningNode[]): Layout | undefined {
+  const layouts = nodes.flatMap(({ host }) => layoutOn(host.disk) ?? []);
+  return layouts.sort((one, other) => other.version - one.version)[0];
 }
 
 /** The first host of the planned node's region, which is the one with cores. */

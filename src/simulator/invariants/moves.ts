@@ -131,15 +131,6 @@ export class MoveChecks {
       return hadIt && !isMinterAlone && group.length > 1 && group.includes(member);
     });
     this.#lost.set(member, { version: layout.version, writes });
-    for (const [partition, set] of layout.replicaSets.entries())
-      if (set.every((each) => each === member)) this.#forgetWrites(partition);
-  }
-
-  /** The only replica of the partition has lost its disk, so later replicas cannot get these writes. */
-  #forgetWrites(partition: number): void {
-    for (const [name, write] of this.#lastWrites)
-      if (write.partition === partition) this.#lastWrites.delete(name);
-    this.#beforeBoth.delete(partition);
   }
 
   /** @param layout the one by which the member goes */
