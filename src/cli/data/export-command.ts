@@ -104,7 +104,9 @@ async function exportRows(
     return counts;
   } catch (error) {
     if (signal.aborted) throw failed("interrupted");
-    if (error instanceof CommandFailure) throw error;
+    // The node's message speaks of one call, and may say that nothing was done.
+    if (error instanceof CommandFailure)
+      throw counts.rows === 0 ? error : error.followedBy("The export is incomplete: run it again.");
     throw failed(`cannot export to ${file}: ${error instanceof Error ? error.message : String(error)}`);
   } finally {
     signals?.close();

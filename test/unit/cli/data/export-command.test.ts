@@ -80,6 +80,22 @@ it("an export names only the beginning of a long key that it cannot write", asyn
   expect(stderr).toContain(`the key 0x${"f".repeat(126)}… is not UTF-8`);
 });
 
+it("an export that fails after its first rows says that it is incomplete", async () => {
+  const commands = new FakeSession();
+  const bucket: Pick<ValueBucket, "scan"> = {
+    async *scan() {
+      yield { key: Buffer.from("a"), values: [1] };
+      throw session.failureOf(
+        new AtollError({ code: "UNAVAILABLE", reason: undefined, message: "nothing was done" }),
+      );
+    },
+  };
+  vi.spyOn(session, "withBucket").mockImplementation((_options, work) => work(bucket as ValueBucket));
+  const { code, stderr } = await commands.run("export", commands.path("rows.jsonl"));
+  expect(code).toBe(4);
+  expect(stderr).toContain("The export is incomplete");
+});
+
 it("exports to an open descriptor add to its file, and do not replace it", async () => {
   const commands = new FakeSession();
   const bucket: Pick<ValueBucket, "scan"> = {
