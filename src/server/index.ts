@@ -11,6 +11,7 @@ export type {
   ClusterConfig,
   ListenerName,
   LogLevel,
+  ServerConfig as CompleteServerConfig,
   TlsConfig,
 } from "./config/server-config.js";
 export type { Limits } from "./limits.js";
