@@ -171,7 +171,7 @@ const limitsSchema = z.strictObject({
   user_connections: whole(1, 1_000_000)
     .optional()
     .describe(
-      "Most connections over which one user has calls or streams open at this node. A program that uses the SDK keeps one to each node that it speaks to, one more for each further 250 watches, and at times a spare one for its subscriptions.",
+      "Most connections over which one user has calls or streams open at this node. A program that uses the SDK keeps one to each node that it speaks to, one more for each further 250 watches, and at times a spare one for its subscriptions and one for its scans.",
     ),
   user_operations_per_second: whole(1, 10_000_000)
     .optional()
