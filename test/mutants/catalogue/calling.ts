@@ -576,6 +576,66 @@ export const CALLING: readonly Mutant[] = [
     ],
   },
   {
+    name: "refused-scan-stays",
+    rule: "calls",
+    why: "a loop that repeats a refused scan makes room for it",
+    edits: [
+      {
+        file: "src/client/connection/watch-connections.ts",
+        find: "if (request.share) return",
+        replace: "if (request.bucket !== SUBSCRIPTION_BUCKET) return",
+      },
+    ],
+  },
+  {
+    name: "closed-admin-calls-on",
+    rule: "calls",
+    why: "a closed connection refuses calls clearly by itself",
+    edits: [
+      {
+        file: "src/client/admin/admin.ts",
+        find: "this.#isClosed = true;",
+        replace: "this.#isClosed = false;",
+      },
+    ],
+  },
+  {
+    name: "drop-takes-any-callback",
+    rule: "calls",
+    why: "nobody gives a drop options",
+    edits: [
+      {
+        file: "src/client/types/drop-bucket.ts",
+        find: 'typeof deleted !== "function"',
+        replace: "deleted === undefined",
+      },
+    ],
+  },
+  {
+    name: "quarantine-all-only-in-cores",
+    rule: "layouts",
+    why: "an operator asks each core for its rows",
+    edits: [
+      {
+        file: "src/server/config/cores-folder.ts",
+        find: "&& isAskedIn(host))",
+        replace: "&& isAskedIn(folder))",
+      },
+    ],
+  },
+  {
+    name: "item-named-by-its-request",
+    rule: "batches",
+    why: "a batch goes to one node in one request",
+    edits: [
+      {
+        file: "src/client/calls/batch-calls.ts",
+        find: "atPosition(next.value, index)",
+        replace: "next.value",
+      },
+    ],
+  },
+  {
     name: "lag-by-a-wrong-clock",
     rule: "21",
     why: "lag is the own time minus the stamp",
