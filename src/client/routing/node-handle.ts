@@ -5,8 +5,8 @@ import { withAddress } from "../channels/transport-messages.js";
 import type { NodeCalls } from "../connection/node-calls.js";
 import { NodeLevel } from "../connection/node-level.js";
 import { PipelinedCalls } from "../connection/pipelined-calls.js";
+import { StreamConnections } from "../connection/stream-connections.js";
 import { unaryCalls } from "../connection/unary-calls.js";
-import { WatchConnections } from "../connection/watch-connections.js";
 import { AtollError } from "../errors/atoll-error.js";
 import { AnswerTimes, type TimedRequest } from "./answer-times.js";
 import type { Candidate } from "./balancing.js";
@@ -49,7 +49,7 @@ export class NodeHandle implements Candidate {
   #stub: KvStub | undefined;
   #calls: NodeCalls | undefined;
   #pipelined: PipelinedCalls | undefined;
-  #watches: WatchConnections | undefined;
+  #watches: StreamConnections | undefined;
   #level: NodeLevel | undefined;
   #probe: NodeJS.Timeout | undefined;
   #isClosed = false;
@@ -148,7 +148,7 @@ export class NodeHandle implements Candidate {
 
   #callsOver(stub: KvStub): NodeCalls {
     const { pipelineTo } = this.#terms;
-    this.#watches = new WatchConnections(stub, () => this.#newStub());
+    this.#watches = new StreamConnections(stub, () => this.#newStub());
     if (pipelineTo === undefined) return unaryCalls(stub, this.#watches);
     this.#pipelined = new PipelinedCalls(stub, pipelineTo, this.#watches, this.#terms.authorization);
     return this.#pipelined;

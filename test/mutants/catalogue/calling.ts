@@ -473,7 +473,7 @@ export const CALLING: readonly Mutant[] = [
     why: "the scan of a lease may share the connection of the pages that wait for it",
     edits: [
       {
-        file: "src/client/connection/watch-connections.ts",
+        file: "src/client/connection/stream-connections.ts",
         find: "this.#usesSpare = !usesSpare",
         replace: "this.#usesSpare = usesSpare",
       },
@@ -581,7 +581,7 @@ export const CALLING: readonly Mutant[] = [
     why: "a loop that repeats a refused scan makes room for it",
     edits: [
       {
-        file: "src/client/connection/watch-connections.ts",
+        file: "src/client/connection/stream-connections.ts",
         find: "if (request.share) return",
         replace: "if (request.bucket !== SUBSCRIPTION_BUCKET) return",
       },

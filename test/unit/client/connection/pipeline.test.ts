@@ -7,7 +7,7 @@ import { withAddress } from "../../../../src/client/channels/transport-messages.
 import type { CallTerms } from "../../../../src/client/connection/call-terms.js";
 import type { AttemptCall, ValueGet, ValuePut } from "../../../../src/client/connection/node-calls.js";
 import { PipelinedCalls } from "../../../../src/client/connection/pipelined-calls.js";
-import { WatchConnections } from "../../../../src/client/connection/watch-connections.js";
+import { StreamConnections } from "../../../../src/client/connection/stream-connections.js";
 import { AtollError } from "../../../../src/client/errors/atoll-error.js";
 import { attemptFailure } from "../../../../src/client/errors/attempt-failure.js";
 import type { PipelineReply } from "../../../../src/codec/index.js";
@@ -78,7 +78,7 @@ class Client {
   private constructor(node: PipelinedNode) {
     this.node = node;
     const stub = openKvStub(node.address, credentials.createInsecure());
-    this.calls = new PipelinedCalls(stub, "test", new WatchConnections(stub, () => stub), () => this.token);
+    this.calls = new PipelinedCalls(stub, "test", new StreamConnections(stub, () => stub), () => this.token);
     onTestFinished(() => {
       this.calls.close();
       stub.close();

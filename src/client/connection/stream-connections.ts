@@ -20,7 +20,7 @@ interface Connection {
   watches: number;
 }
 
-export class WatchConnections {
+export class StreamConnections {
   readonly #first: Connection;
   readonly #open: () => KvStub;
   readonly #others = new Set<Connection>();

@@ -2,7 +2,7 @@ import { EventEmitter } from "node:events";
 import { Metadata, status } from "@grpc/grpc-js";
 import { expect, it, vi } from "vitest";
 import type { KvStub } from "../../../../src/client/channels/channel.js";
-import { WatchConnections } from "../../../../src/client/connection/watch-connections.js";
+import { StreamConnections } from "../../../../src/client/connection/stream-connections.js";
 import { FakeCluster } from "../fake-cluster.js";
 
 class FakeConnection {
@@ -23,7 +23,7 @@ it("share the connection of the other calls up to a number, and others get one t
     opened.push(connection);
     return connection as unknown as KvStub;
   };
-  const watches = new WatchConnections(open(), open);
+  const watches = new StreamConnections(open(), open);
   const begin = (): void => {
     watches.watch({} as Parameters<typeof watches.watch>[0], new Metadata(), {});
   };
@@ -86,7 +86,7 @@ it.each([true, false])(
 it("the existing values of a share stay on the first connection, where they hold up no scan of the program", () => {
   const scan = vi.fn(() => new EventEmitter());
   const open = vi.fn();
-  const watches = new WatchConnections({ scan } as unknown as KvStub, open);
+  const watches = new StreamConnections({ scan } as unknown as KvStub, open);
   const request = { bucket: "b", share: { index: 0, count: 16 } };
   watches.scan(request, new Metadata(), {}).emit("status", { code: status.RESOURCE_EXHAUSTED });
   watches.scan(request, new Metadata(), {});
