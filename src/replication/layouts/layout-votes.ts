@@ -331,7 +331,7 @@ export class LayoutVotes {
       const bytes = isOurs ? proposed : last.layout;
       if (isOurs) asked();
       const chosen = isOurs ? layout : decodeLayout(bytes);
-      // A layout that was found needs the hosts that it needed at first, unless a removal waits for it.
+      // A join that this ballot has found still needs a second host, unless it stands in the way of a removal.
       const voted = removesMembers(present, layout) ? proposal : { ...proposal, layout: chosen };
       this.#ask(voted, { version, ballot, layout: bytes }, (votes) => {
         if (votes === undefined) return done(undefined);
@@ -515,10 +515,10 @@ function winsBallot(
 /**
  * Whether only the cores of one host agree to a change that needs a second host. The cores lose their disk together, and only another member
  * can tell them afterwards what they have voted for. The first change needs one, because they begin again with the layout of their member list.
- * So does a change that takes a new node in, because that node would keep a layout, and no other member would know whom to ask for it.
+ * A join needs one, because the new node would keep the layout, and the other members would not know that node.
  *
- * An operator has to be able to remove dead hosts. Neither is a host waited for of which a member asks to come back, or one that has only
- * joined, because its cores join one after the other.
+ * A removal needs none, because an operator has to be able to remove dead hosts. A ballot does not wait for the host of a member that asks to
+ * come back. After the first change, it does not wait for a host without data either, because the cores of a new host join one after the other.
  */
 function lacksOtherHost(
   agreed: readonly number[],

@@ -193,7 +193,7 @@ export interface UserChange {
   readonly startedAtMs: number;
   /** Infinity for a change that was not answered, and may have been made or not. */
   endedAtMs: number;
-  /** A node that has just started holds a change back. It has answered by this time, or its process has ended. */
+  /** The latest time at which the node can have made the change: by then it has answered, or its process has ended. */
   heldUntilMs: number;
   /** Every member had it then. */
   isEverywhere: boolean;
