@@ -17,6 +17,7 @@ import { AtollServer, parseConfig } from "../../src/server/index.js";
 import { HandshakeLimit, KvServiceClient, type kv } from "../../src/wire/index.js";
 import { call, failureOf, SILENT } from "../unit/server/server-fixture.js";
 import { TemporaryFolders } from "../unit/server/temporary-folders.js";
+import { linked } from "./linked.js";
 
 const ANY_PORTS = ["--client", "127.0.0.1:0", "--peer", "127.0.0.1:0", "--admin", "127.0.0.1:0"];
 const address: kv.Address = { type: "DATA_TYPE_REGISTER", bucket: "b", key: Buffer.from("k") };
@@ -191,13 +192,9 @@ describe("TLS", () => {
       });
       servers.push(await AtollServer.start(config, { log: SILENT }));
     }
+    // The first one may be ready while the second one still catches up, and does not count for ALL.
+    await linked(servers);
     const [first] = servers;
-    await expect
-      .poll(() => first?.status(), { timeout: START_LIMIT_MS })
-      .toMatchObject({
-        state: "READY",
-        peers: [{ nodeId: "eu-2", isConnected: true, isAlive: true }],
-      });
 
     const ca = await readFile(tls.ca);
     const trusting = clientOf(first?.addresses.client, new HandshakeLimit(credentials.createSsl(ca)));
