@@ -9,10 +9,11 @@ import type { FaultStage } from "./fault.js";
 export const ASK_EVERY_MS = 400;
 const JOIN_AGAIN_MS = 1_000;
 /**
- * By then the faults of the run have long been over. The node stops asking, the operator gives it up once its last requests have ended, and
- * then it asks again. All three count in intervals of `JOIN_AGAIN_MS`.
+ * What becomes of a join that is refused for long after the faults of the run. The node stops asking, the operator gives it up once its last
+ * requests have ended, and then it asks again. This repeats, because a disk may still stutter at the first time. All count in intervals of
+ * `JOIN_AGAIN_MS`, and the last three from the beginning of a cycle.
  */
-const IN_VAIN = { pausesAt: 75, isGivenUpAt: 85, asksAgainAt: 95 };
+const IN_VAIN = { beginsAt: 75, isGivenUpAt: 10, asksAgainAt: 20, cycle: 40 };
 
 interface Joining {
   readonly name: string;
@@ -57,10 +58,11 @@ export function takeIn(
     if (isMember) return;
     const asked = members[(fault.peer + attempt) % members.length];
     const api = asked?.isUp === true ? asked.api : undefined;
-    if (attempt < IN_VAIN.pausesAt || attempt >= IN_VAIN.asksAgainAt)
+    const inCycle = (attempt - IN_VAIN.beginsAt) % IN_VAIN.cycle;
+    if (attempt < IN_VAIN.beginsAt || inCycle >= IN_VAIN.asksAgainAt)
       api?.changeLayout({ kind: "join", newcomer, number: undefined }, take);
     // Members that never started cannot tell an emptied one how it voted, so too few may be left to vote. The manual has this way out.
-    else if (attempt >= IN_VAIN.isGivenUpAt && !isNameTaken())
+    else if (inCycle >= IN_VAIN.isGivenUpAt && !isNameTaken())
       api?.changeLayout({ kind: "give-up", nodeIds: [name] }, () => undefined);
     // It goes on also when faults stop: whoever was asked may have made it a member, and died before the answer.
     stage.time.schedule(JOIN_AGAIN_MS, () => ask(attempt + 1));

@@ -68,9 +68,13 @@ export class UpdateLedger {
       // not count.
       const isStep = entry.requestId === undefined && this.clearsInSteps;
       if (entry.requestId === undefined && !isStep) continue;
-      if (isStep && hasKept(batch, partition, entry.rowKey, entry.hlc)) continue;
-      // If the writer never learned that the batch had reached its disk, it is not known what it had seen.
       const isByMinter = actorMember(actor) === node;
+      if (isStep && hasKept(batch, partition, entry.rowKey, entry.hlc)) {
+        // Another replica may keep an add that the minter had not seen, so a later batch has to decide.
+        if (!isByMinter) this.#known.delete(key);
+        continue;
+      }
+      // If the writer never learned that the batch had reached its disk, it is not known what it had seen.
       this.#add(key, {
         actor,
         counter,
