@@ -3,6 +3,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, expectTypeOf, it } from "vitest";
+import { findFreePorts } from "../../cluster/free-ports.js";
 import {
   type AtollClient,
   type Change,
@@ -16,10 +17,12 @@ import { AtollServer, parseConfig } from "../../src/server/index.js";
 import { SILENT } from "../unit/server/server-fixture.js";
 
 let folder: string;
+/** The client port, at which a node that was stopped starts again. */
+let port: number | undefined;
 let server: AtollServer;
 let db: AtollClient;
 
-async function start(port: number): Promise<AtollServer> {
+async function start(): Promise<AtollServer> {
   const listen = { client: `127.0.0.1:${port}`, peer: "127.0.0.1:0", admin: "127.0.0.1:0" };
   const config = parseConfig({ node: "eu-west-1", region: "eu-west", data: folder, listen });
   return AtollServer.start(config, { log: SILENT });
@@ -27,7 +30,8 @@ async function start(port: number): Promise<AtollServer> {
 
 beforeEach(async () => {
   folder = await mkdtemp(join(tmpdir(), "atoll-watch-"));
-  server = await start(0);
+  [port] = await findFreePorts(1);
+  server = await start();
   db = await connect({ endpoints: [server.addresses.client], timeoutMs: 20_000 });
 });
 
@@ -146,11 +150,10 @@ describe("a watch", () => {
     const bucket = db.register<number>("b");
     const watch = bucket.watch();
     await watch.ready();
-    const port = Number(server.addresses.client.split(":")[1]);
     for (let at = 0; at < 30; at++) await bucket.put(`k${at}`, at);
     const before = await take(watch, 20);
     await server.stop();
-    server = await start(port);
+    server = await start();
     const after = take(watch, 11);
     for (;;) {
       try {

@@ -3,6 +3,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
+import { findFreePorts } from "../../cluster/free-ports.js";
 import { actorOf, VersionVector } from "../../src/causality/index.js";
 import { type AtollClient, connect } from "../../src/client/index.js";
 import { clusterFingerprint, encodeSession } from "../../src/codec/index.js";
@@ -88,8 +89,8 @@ describe("a token of another cluster", () => {
 
 describe("a client whose cluster has made way for another at the same address", () => {
   it("is refused whatever it asks, a watch that was under way ends, and the other holds none of it", async () => {
-    const first = await startCluster("127.0.0.1:0");
-    const address = first.addresses.client;
+    const address = `127.0.0.1:${(await findFreePorts(1))[0]}`;
+    const first = await startCluster(address);
     const db = await connectedTo(first);
     await db.register("b").put("k", "of the first");
     await using underWay = db.register("b").watch();

@@ -21,6 +21,7 @@ import { isOfElements } from "./fake-elements.js";
 import { type CarriedMethod, carried, FakePipeline, type PipelineStream } from "./fake-pipeline.js";
 import { type ScanStream, scannedPages, scannedRows } from "./fake-scan.js";
 import type { FakeStore } from "./fake-store.js";
+import { lastingPort } from "./lasting-port.js";
 
 /** What a node does with a request it got. */
 export type Behaviour =
@@ -204,7 +205,8 @@ export class FakeNode {
         done(null, { status: isServing ? "SERVING" : "NOT_SERVING" });
       },
     });
-    this.#port = await new Promise<number>((resolve, reject) => {
+    this.#port ||= await lastingPort();
+    await new Promise<number>((resolve, reject) => {
       server.bindAsync(this.address, security, (error, port) => {
         if (error === null) resolve(port);
         else reject(error);

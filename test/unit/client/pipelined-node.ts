@@ -12,6 +12,7 @@ import {
 import { type kv, kvService } from "../../../src/wire/index.js";
 import { refusal } from "./fake-node.js";
 import type { PipelineStream } from "./fake-pipeline.js";
+import { lastingPort } from "./lasting-port.js";
 
 export const POLL = { timeout: 10_000, interval: 2 };
 export const HELLO: ServerHello = {
@@ -130,7 +131,8 @@ export class PipelinedNode {
       Watch: nothing,
       Pipeline: (stream: PipelineStream) => this.pipelines.push(new OpenedPipeline(stream, this)),
     });
-    this.#port = await new Promise<number>((resolve, reject) => {
+    this.#port ||= await lastingPort();
+    await new Promise<number>((resolve, reject) => {
       server.bindAsync(this.address, ServerCredentials.createInsecure(), (error, port) =>
         error === null ? resolve(port) : reject(error),
       );
