@@ -13,7 +13,7 @@
 import { isUtf8 } from "node:buffer";
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
-import { open, readdir, rename, rm } from "node:fs/promises";
+import { open, readdir, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { formatDot, hlcWallMs } from "../../causality/index.js";
 import { leafOf } from "../../codec/index.js";
@@ -30,6 +30,9 @@ interface Quarantine {
   readonly writes: number;
 }
 
+/** Reads the store, hands over the lines page by page, and resolves to the number of writes. */
+type Lines = (take: (page: string) => Promise<unknown>) => Promise<number>;
+
 /** Resolves once it is on the disk. Rejects when it cannot be: then everything is in the store, as before. */
 export async function writeQuarantine(
   folder: string,
@@ -37,12 +40,18 @@ export async function writeQuarantine(
   node: Pick<NodeApi, "unreplicated">,
 ): Promise<Quarantine> {
   const partial = join(folder, PARTIAL);
-  const writes = await writeAll(partial, nodeId, node, savesEveryRow(folder));
+  const isAll = savesEveryRow(folder);
+  const lines: Lines = (take) => passLines(nodeId, node, isAll, take);
   const before = await lastQuarantine(folder);
-  const isKnown = before !== undefined && (await isSame(partial, join(folder, before.name)));
-  if (writes === 0 || isKnown) {
+  const known = before && join(folder, before.name);
+  // Until the end, this file tells that writes may be unsaved.
+  await writeFile(partial, "");
+  // A supervisor starts the node again and again, and the disk may have no room for a second copy.
+  const saved = known === undefined ? undefined : await countIfSame(known, lines);
+  const writes = saved ?? (await writeAll(partial, lines));
+  if (writes === 0 || saved !== undefined) {
     await rm(partial);
-    return { file: before === undefined ? undefined : join(folder, before.name), writes };
+    return { file: known, writes };
   }
   const number = (before?.number ?? 0) + 1;
   const file = join(folder, number === 1 ? "quarantine.jsonl" : `quarantine-${number}.jsonl`);
@@ -51,24 +60,29 @@ export async function writeQuarantine(
   return { file, writes };
 }
 
-async function writeAll(
-  path: string,
+async function passLines(
   nodeId: string,
   node: Pick<NodeApi, "unreplicated">,
   isAll: boolean,
+  take: (lines: string) => Promise<unknown>,
 ): Promise<number> {
-  const file = await open(path, "w");
   let count = 0;
+  await new Promise<void>((resolve, reject) => {
+    const takePage = (writes: readonly UnreplicatedWrite[], next: () => void): void => {
+      count += writes.length;
+      take(writes.map((write) => `${JSON.stringify(lineOf(nodeId, write))}\n`).join("")).then(next, reject);
+    };
+    node.unreplicated(takePage, (error) => (error === undefined ? resolve() : reject(error)), isAll);
+  });
+  return count;
+}
+
+async function writeAll(path: string, lines: Lines): Promise<number> {
+  const file = await open(path, "w");
   try {
-    await new Promise<void>((resolve, reject) => {
-      const take = (writes: readonly UnreplicatedWrite[], next: () => void): void => {
-        count += writes.length;
-        const lines = writes.map((write) => `${JSON.stringify(lineOf(nodeId, write))}\n`).join("");
-        file.appendFile(lines).then(next, reject);
-      };
-      node.unreplicated(take, (error) => (error === undefined ? resolve() : reject(error)), isAll);
-    });
+    const count = await lines((page) => file.appendFile(page));
     await file.sync();
+    return count;
   } catch (error) {
     // What was written may have filled the disk, and then the store would not open again. The empty file tells that writes are unsaved.
     await file.truncate(0).catch(() => undefined);
@@ -76,7 +90,6 @@ async function writeAll(
   } finally {
     await file.close();
   }
-  return count;
 }
 
 function lineOf(
@@ -137,10 +150,11 @@ async function lastQuarantine(
   return found.sort((a, b) => a.number - b.number).at(-1);
 }
 
-/** Both are in the order of the store. */
-async function isSame(one: string, other: string): Promise<boolean> {
-  const [left, right] = await Promise.all([digestOf(one), digestOf(other)]);
-  return left === right;
+/** Resolves to the number of writes if the file has just these lines. Both are in the order of the store. */
+async function countIfSame(path: string, lines: Lines): Promise<number | undefined> {
+  const hash = createHash("sha256");
+  const count = await lines(async (page) => hash.update(page));
+  return hash.digest("hex") === (await digestOf(path)) ? count : undefined;
 }
 
 async function digestOf(path: string): Promise<string> {

@@ -1,4 +1,5 @@
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { statSync } from "node:fs";
+import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
@@ -70,4 +71,29 @@ it("gives the room of a file back that it cannot finish, and leaves it as a sign
   });
   await expect(saving).rejects.toThrow("no room");
   expect(await readFile(join(folder, "quarantine.partial"), "utf8")).toBe("");
+});
+
+it("needs no room at a later start that finds the same writes, and adds a file for other ones", async () => {
+  const folder = await mkdtemp(join(tmpdir(), "atoll-quarantine-"));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  let bytesTaken = 0;
+  const save = (key: string) => {
+    const write: UnreplicatedWrite = {
+      ...{ partition: 0, type: DataType.register, bucket: "b", key: Buffer.from(key), element: [] },
+      ...{ dot: { actor: actorOf(1, 1), counter: 1 }, hlc: 1n, state: { kind: "deleted" } },
+    };
+    return writeQuarantine(folder, "eu-1", {
+      unreplicated: (take, done) =>
+        take([write], () => {
+          bytesTaken = statSync(join(folder, "quarantine.partial")).size;
+          done(undefined);
+        }),
+    });
+  };
+  const first = await save("k");
+  expect([await save("k"), bytesTaken]).toEqual([first, 0]);
+  expect(await readdir(folder)).toEqual(["quarantine.jsonl"]);
+  const { file = "" } = await save("other");
+  expect(JSON.parse(await readFile(file, "utf8"))).toMatchObject({ key: "other" });
+  expect((await readdir(folder)).sort()).toEqual(["quarantine-2.jsonl", "quarantine.jsonl"]);
 });
