@@ -43,7 +43,7 @@ it("two operators who plan at the same moment get one layout after the other, wi
   cluster.stopAll();
 });
 
-it("a minority changes nothing, and names whom it misses", () => {
+it("a minority changes nothing, and names whom it misses and the way out", () => {
   const cluster = SimulatedCluster.ready(SHAPE);
   for (const nodeId of ["eu-3", "eu-4", "eu-5"]) cluster.kill(cluster.node(nodeId));
   cluster.runFor(5_000);
@@ -52,7 +52,9 @@ it("a minority changes nothing, and names whom it misses", () => {
   expect(answer.outcome).toMatchObject({
     kind: "failed",
     reason: "LAYOUT_REFUSED",
-    message: expect.stringContaining("not heard, or of an earlier version: eu-3, eu-4, eu-5"),
+    message: expect.stringMatching(
+      /not heard, or of an earlier version: eu-3, eu-4, eu-5\..* start .* --lost`$/,
+    ),
   });
   expect(cluster.node("eu-1").api.layout.version).toBe(1);
   cluster.stopAll();

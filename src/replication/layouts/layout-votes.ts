@@ -485,8 +485,8 @@ export class LayoutVotes {
       ...(silent.length === 0 ? [] : [`; not heard, or of an earlier version: ${namesOf(silent)}`]),
       ...(notAgreed.length === 0 ? [] : [`; heard, and did not vote for it: ${namesOf(notAgreed)}`]),
     ];
-    // A member that has lost its votes asks the silent ones for them, too, and abstains for as long as they are away.
-    const wayOut = silent.length > 0 && notAgreed.length > 0 ? LOST_FOR_GOOD : "";
+    // The silent ones may be the cause even if they are few: a member that has lost its votes abstains for as long as they are away.
+    const wayOut = silent.length > 0 ? WAY_OUT_OF_SILENCE : "";
     return failure(
       "LAYOUT_REFUSED",
       `no majority of the members has agreed to the next layout in time${reasons.join("")}. Nothing was changed, as far as this node knows: look at the layout, and try again${wayOut}`,
@@ -558,8 +558,8 @@ function faultOf(encoded: () => Buffer): string | undefined {
   }
 }
 
-const LOST_FOR_GOOD =
-  ". If that does not help, and those who are not heard are lost for good, name them in `atoll admin remove-member NODE… --lost`";
+const WAY_OUT_OF_SILENCE =
+  ". If that does not help, start or upgrade the members that are not heard. Only if they are lost for good, name them in `atoll admin remove-member NODE… --lost`";
 const OVERTAKEN = failure("LAYOUT_REFUSED", "the layout has changed meanwhile; nothing was done");
 const MAYBE_CHANGED = failure(
   "MAYBE_APPLIED",
