@@ -5,11 +5,12 @@
  *
  * A node refuses scans while too many pages wait on their connection. Those pages may wait for the very scan that is refused: a consumer of
  * a subscription takes none once it cannot scan the rows of its subscription, and neither does a loop that scans for each change. That is
- * why both kinds of scans change to a spare connection when they are refused. Each has its own, so that neither can fill that of the other.
+ * why both kinds of scans change to a spare connection after such a refusal. Each has its own, so that neither can fill that of the other.
  */
 import { type StatusObject, status } from "@grpc/grpc-js";
 import { SUBSCRIPTION_BUCKET } from "../../codec/index.js";
 import { arrivedBytes, closeStub, type KvStub } from "../channels/channel.js";
+import { isTooMuchUnread } from "../errors/attempt-failure.js";
 import type { NodeCalls } from "./node-calls.js";
 
 /** Nodes take 1,000 streams on a connection, if their settings say nothing else. */
@@ -74,7 +75,7 @@ export class StreamConnections {
   }
 }
 
-/** The two connections of one kind of scans. After each refusal, the next scan takes the other one. */
+/** The two connections of one kind of scans. When too many pages wait on one, the next scan takes the other one. */
 class ScanConnections {
   readonly #first: KvStub;
   readonly #open: () => KvStub;
@@ -93,9 +94,10 @@ class ScanConnections {
   readonly scan: NodeCalls["scan"] = (request, metadata, options) => {
     const usesSpare = this.#usesSpare;
     const stream = (usesSpare ? this.#openSpare() : this.#first).scan(request, metadata, options);
-    // The spare one may be refused, too, if the user may have no more connections.
-    stream.once("status", ({ code }: StatusObject) => {
-      if (code === status.RESOURCE_EXHAUSTED) this.#usesSpare = !usesSpare;
+    stream.once("status", ({ code, details }: StatusObject) => {
+      if (code !== status.RESOURCE_EXHAUSTED) return;
+      // The spare one counts for the limit of the user's connections. So it is taken only where it helps, and left after any refusal.
+      if (usesSpare || isTooMuchUnread(details)) this.#usesSpare = !usesSpare;
     });
     return stream;
   };

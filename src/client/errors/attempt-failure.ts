@@ -77,6 +77,11 @@ export function isExhausted(said: string): boolean {
   return said.startsWith("Bandwidth exhausted");
 }
 
+/** Whether a node refuses a call with this text because too many replies wait on its connection. Another connection has room then. */
+export function isTooMuchUnread(said: string): boolean {
+  return said.startsWith("too many replies wait");
+}
+
 const LISTS = new Set<unknown>(["items", "addresses"]);
 
 /** Whether the last node refused a batch unread because it was too much at once. Parts of it may be taken. */

@@ -17,6 +17,7 @@ interface Streams {
   readonly others: Set<ServerHttp2Stream>;
 }
 
+/** The SDK knows this refusal by its first words. */
 const TOO_MUCH_UNREAD = failure(
   "OVERLOADED",
   "too many replies wait for this client to read them; nothing was done: ask for less at once, and end the scans and watches that it does not read",

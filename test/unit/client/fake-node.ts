@@ -1,4 +1,5 @@
 /** A node that speaks the real protocol over real sockets and keeps its data in a shared map: what the SDK meets. */
+
 import { constants, type ServerHttp2Session } from "node:http2";
 import {
   Metadata,
@@ -10,6 +11,7 @@ import {
 } from "@grpc/grpc-js";
 import { service as healthService } from "grpc-health-check";
 import type { ErrorCode, ErrorReason } from "../../../src/client/index.js";
+import { UnreadReplies } from "../../../src/server/access/unread-replies.js";
 import {
   CLIENT_FEATURE_LEVEL,
   encodeStatusDetails,
@@ -298,8 +300,7 @@ export class FakeNode {
       this.scansCancelled += 1;
     });
     if (this.crowdedPeer === "next") this.crowdedPeer = stream.getPeer();
-    if (this.crowdedPeer === stream.getPeer())
-      return void stream.emit("error", refusal("RESOURCE_EXHAUSTED", "OVERLOADED"));
+    if (this.crowdedPeer === stream.getPeer()) return void stream.emit("error", CROWDED);
     const { behaviour } = this;
     if (behaviour.does === "keep-silent" || behaviour.does === "stall") return;
     if (behaviour.does === "break") return this.kill();
@@ -400,6 +401,11 @@ function receivedOf(method: string, request: Request | (Request & { items: unkno
 }
 
 const SESSION_BEHIND = refusal("UNAVAILABLE", "SESSION_BEHIND");
+/** The SDK knows this refusal by its words, so they are those of a real node. */
+const CROWDED = {
+  ...refusal("RESOURCE_EXHAUSTED", "OVERLOADED"),
+  details: new UnreadReplies(-1).refusal("", "")?.message,
+};
 const TOKEN_EXPIRED = refusal("UNAUTHENTICATED", "NOT_SIGNED_IN", { token: "expired" });
 /** Of the one item of a batch. */
 const ITEM_BEHIND = { code: status.UNAVAILABLE, reason: "ERROR_REASON_SESSION_BEHIND" };

@@ -92,3 +92,21 @@ it("the existing values of a share stay on the first connection, where they hold
   watches.scan(request, new Metadata(), {});
   expect([scan.mock.calls.length, open.mock.calls.length]).toEqual([2, 0]);
 });
+
+it("scans stay on the first connection after a refusal that another one cannot help, and return to it after any refusal", () => {
+  const first = vi.fn(() => new EventEmitter());
+  const spare = vi.fn(() => new EventEmitter());
+  const stubOf = (scan: unknown): KvStub => ({ scan }) as KvStub;
+  const connections = new StreamConnections(stubOf(first), () => stubOf(spare));
+  const refuse = (details: string): number[] => {
+    connections
+      .scan({ bucket: "b" }, new Metadata(), {})
+      .emit("status", { code: status.RESOURCE_EXHAUSTED, details });
+    return [first.mock.calls.length, spare.mock.calls.length];
+  };
+  expect(refuse("this user has too many calls and streams open at this node")).toEqual([1, 0]);
+  expect(refuse("this user has calls open over too many connections to this node")).toEqual([2, 0]);
+  expect(refuse("too many replies wait for this client to read them")).toEqual([3, 0]);
+  expect(refuse("this user has calls open over too many connections to this node")).toEqual([3, 1]);
+  expect(refuse("this user has too many calls and streams open at this node")).toEqual([4, 1]);
+});
