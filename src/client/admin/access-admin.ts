@@ -108,11 +108,17 @@ export class AccessAdmin {
   }
 
   /** Adds a user, who may do nothing at first. @param password undefined: the user signs in with a token, or with a certificate of its name */
-  addUser(
+  async addUser(
     name: string,
     password: string | undefined,
     options: AdminCallOptions = {},
   ): Promise<AccessChanged> {
+    // The wire would turn an object into the password "[object Object]".
+    if (typeof (password ?? "") !== "string")
+      throw AtollError.invalid(
+        "password",
+        "the password is no string: give one, or undefined for a user without a password",
+      );
     return this.#change(options, (callOptions, done) =>
       this.#stub.addUser({ name, password: password ?? "" }, callOptions, done),
     );

@@ -22,6 +22,19 @@ it.each([undefined, ""])(
   },
 );
 
+it.each([{ password: "a secret of ann" }, Promise.resolve("a secret of ann")])(
+  "a new user's password that is no string is refused: everybody could guess the text that it turns into",
+  async (password) => {
+    const cluster = await FakeCluster.start({ eu: 1 });
+    await using admin = connectAdmin(cluster.node("eu-1").address);
+    await expect(admin.access.addUser("ann", password as never)).rejects.toMatchObject({
+      code: "INVALID_ARGUMENT",
+      metadata: { field: "password" },
+      maybeApplied: false,
+    });
+  },
+);
+
 it("refuses what the wire would turn into 0 or into nothing, which have a meaning of their own", async () => {
   const cluster = await FakeCluster.start({ eu: 1 });
   await using admin = connectAdmin(cluster.node("eu-1").address);
