@@ -41,7 +41,8 @@ So has a value with a field or an item that is undefined, which "value" shows as
 "import" writes the lines of a key one after the other, so the siblings of a multi come back in reverse order, and an import into a
 register keeps the oldest. To keep the order, or the newest, reverse the lines first, for example with tac.
 A FILE that exists is replaced at the end. To /dev/stdout and /dev/fd/N, the rows are written as they come, behind what is there.
-If the cluster is gone or refuses the credentials, the export ends, and does not replace FILE. It does if only some keys have failed.
+If the cluster is gone or refuses the credentials, or the user may read none of the keys, the export ends, and does not replace FILE.
+It does if only some keys have failed.
 With --json: {rows, missing, failed, seconds, errors: [{line, message}]}, where line is a line of the --keys file, or without
 --keys a line of the export.`;
 
@@ -185,13 +186,14 @@ async function* scannedLines(
   }
 }
 
-/** The lines of the export, in the order of the keys. */
+/** The lines of the export, in the order of the keys. Throws if a right is lacking, and no key at all could be read. */
 async function* rowLines(
   bucket: ValueBucket,
   { chunks, totalBytes }: LineSource,
   counts: ExportCounts,
   progress: ProgressBar,
 ): AsyncGenerator<string> {
+  let denial: AtollError | undefined;
   for await (const batch of batches(textLines(chunks, KEY_BYTES_MAX))) {
     const keys = batch.flatMap(({ number, content }) => {
       if ("text" in content) return content.text === "" ? [] : [{ number, key: content.text }];
@@ -200,6 +202,7 @@ async function* rowLines(
     });
     for (const { number, key, read } of await readListed(bucket, keys)) {
       if (!read.ok) {
+        if (read.error.code === "PERMISSION_DENIED") denial ??= read.error;
         counts.problems.add(number, inCommandTerms(read.error));
         continue;
       }
@@ -209,6 +212,8 @@ async function* rowLines(
     const endBytes = batch.at(-1)?.endBytes ?? 0;
     progress.update(counts.rows, totalBytes === undefined ? undefined : endBytes / totalBytes);
   }
+  // An empty file would take the place of an earlier export.
+  if (denial !== undefined && counts.rows + counts.missing === 0) throw denial;
 }
 
 /** A value that cannot be written counts as failed at that line. */

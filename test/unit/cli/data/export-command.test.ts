@@ -1,4 +1,4 @@
-import { closeSync, openSync, readFileSync, writeSync } from "node:fs";
+import { closeSync, openSync, readFileSync, writeFileSync, writeSync } from "node:fs";
 import { describe, expect, it, vi } from "vitest";
 import * as session from "../../../../src/cli/client-session.js";
 import { readListed } from "../../../../src/cli/data/export-command.js";
@@ -95,6 +95,33 @@ it("an export that fails after its first rows says that it is incomplete", async
   expect(code).toBe(4);
   expect(stderr).toContain("The export is incomplete");
 });
+
+it.each([
+  { keys: "denied\ndenied too\n", left: "before\n" },
+  { keys: "denied\na\n", left: '{"key":"a","value":1}\n' },
+  { keys: "denied\nabsent\n", left: "" },
+])(
+  "an export keeps the earlier file if the user may read none of its keys: $keys",
+  async ({ keys, left }) => {
+    const commands = new FakeSession();
+    const error = new AtollError({ code: "PERMISSION_DENIED", reason: "NOT_ALLOWED", message: "no right" });
+    const bucket: Pick<ValueBucket, "getMany"> = {
+      getMany: async (asked) =>
+        asked.map((key) =>
+          String(key).startsWith("denied")
+            ? { key, ok: false, error }
+            : { key, ok: true, result: { values: key === "a" ? [1] : [] } as never },
+        ),
+    };
+    vi.spyOn(session, "withBucket").mockImplementation((_options, work) => work(bucket as ValueBucket));
+    const [file, list] = [commands.path("rows.jsonl"), commands.path("keys")];
+    writeFileSync(file, "before\n");
+    writeFileSync(list, keys);
+    const { code, stderr } = await commands.run("export", file, "--keys", list);
+    expect([code, readFileSync(file, "utf8")]).toEqual([1, left]);
+    expect(stderr).toContain("no right");
+  },
+);
 
 it("exports to an open descriptor add to its file, and do not replace it", async () => {
   const commands = new FakeSession();
