@@ -196,17 +196,18 @@ const RIGHT_FIELDS = optionNames<Right>({ verb: true, bucket: true, prefix: true
 function wireRight(right: Right): admin.Right {
   checkOptions(right, RIGHT_FIELDS);
   const { bucket = "", prefix = new Uint8Array(), verb } = right;
-  if ("bucket" in right && bucket === "")
+  const bytes = Buffer.from(prefix);
+  if ("bucket" in right && (typeof bucket !== "string" || bucket === ""))
     throw AtollError.invalid(
       "bucket",
       "the bucket has no name: give one, or leave it out for a right to all buckets",
     );
-  if ("prefix" in right && prefix.length === 0)
+  if ("prefix" in right && bytes.length === 0)
     throw AtollError.invalid(
       "prefix",
       "the prefix is empty: give one, or leave it out for a right to all keys",
     );
-  return { verb: WIRE_VERBS[verb], bucket, prefix: Buffer.from(prefix) };
+  return { verb: WIRE_VERBS[verb], bucket, prefix: bytes };
 }
 
 function rightOf({ bucket, prefix, verb }: admin.Right__Output): Right {

@@ -12,6 +12,17 @@ it("a right whose bucket is misspelt or null is refused: it would hold for all b
       });
 });
 
+it.each([{ bucket: [] }, { bucket: "shop", prefix: new ArrayBuffer(0) }])(
+  "so is one with something of another type that is empty on the wire",
+  async (odd) => {
+    const cluster = await FakeCluster.start({ eu: 1 });
+    await using admin = connectAdmin(cluster.node("eu-1").address);
+    await expect(admin.access.grant("ann", { verb: "read", ...odd } as never)).rejects.toMatchObject({
+      code: "INVALID_ARGUMENT",
+    });
+  },
+);
+
 it.each([undefined, ""])(
   "so is one for the bucket %j, which a variable that is not set gives",
   async (bucket) => {
