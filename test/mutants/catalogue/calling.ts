@@ -636,6 +636,66 @@ export const CALLING: readonly Mutant[] = [
     ],
   },
   {
+    name: "spare-connection-after-any-refusal",
+    rule: "scans",
+    why: "scans change to the spare connection only where it helps",
+    edits: [
+      {
+        file: "src/client/connection/stream-connections.ts",
+        find: "if (usesSpare || isTooMuchUnread(details)) this",
+        replace: "if (usesSpare || isTooMuchUnread(details) || details !== undefined) this",
+      },
+    ],
+  },
+  {
+    name: "object-as-a-password",
+    rule: "calls",
+    why: "a password is a string",
+    edits: [
+      {
+        file: "src/client/admin/access-admin.ts",
+        find: 'typeof (password ?? "") !== "string"',
+        replace: "password === null",
+      },
+    ],
+  },
+  {
+    name: "empty-list-as-a-bucket",
+    rule: "calls",
+    why: "a right is never wider than what was asked for",
+    edits: [
+      {
+        file: "src/client/admin/access-admin.ts",
+        find: 'typeof bucket !== "string" || bucket === ""',
+        replace: 'bucket === ""',
+      },
+    ],
+  },
+  {
+    name: "denied-export-replaces-a-whole-one",
+    rule: "calls",
+    why: "an export that may read nothing keeps the earlier file",
+    edits: [
+      {
+        file: "src/cli/data/export-command.ts",
+        find: "denial ??= read.error",
+        replace: "denial ??= undefined",
+      },
+    ],
+  },
+  {
+    name: "quarantine-written-again",
+    rule: "layouts",
+    why: "a quarantine that is saved needs no more room",
+    edits: [
+      {
+        file: "src/server/host/quarantine-file.ts",
+        find: "await countIfSame(known, lines)",
+        replace: "await writeAll(partial, lines).then(() => countIfSame(known, lines))",
+      },
+    ],
+  },
+  {
     name: "lag-by-a-wrong-clock",
     rule: "21",
     why: "lag is the own time minus the stamp",
