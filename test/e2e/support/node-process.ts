@@ -77,7 +77,9 @@ export class NodeProcess {
 
   /** What it prints once it takes requests. */
   async started(): Promise<z.infer<typeof Started>> {
-    return Started.parse(await this.document());
+    const { data } = Started.safeParse(await this.document());
+    if (data === undefined) throw new Error(`the node has not started: ${this.#stdout}${this.#stderr}`);
+    return data;
   }
 
   /** The same, with whatever shape. */
