@@ -19,11 +19,11 @@ import {
   kvService,
   STATUS_DETAILS_KEY,
 } from "../../../src/wire/index.js";
+import { lastingPort } from "../lasting-port.js";
 import { isOfElements } from "./fake-elements.js";
 import { type CarriedMethod, carried, FakePipeline, type PipelineStream } from "./fake-pipeline.js";
 import { type ScanStream, scannedPages, scannedRows } from "./fake-scan.js";
 import type { FakeStore } from "./fake-store.js";
-import { lastingPort } from "./lasting-port.js";
 
 /** What a node does with a request it got. */
 export type Behaviour =

@@ -10,9 +10,9 @@ import {
   writeReply,
 } from "../../../src/codec/index.js";
 import { type kv, kvService } from "../../../src/wire/index.js";
+import { lastingPort } from "../lasting-port.js";
 import { refusal } from "./fake-node.js";
 import type { PipelineStream } from "./fake-pipeline.js";
-import { lastingPort } from "./lasting-port.js";
 
 export const POLL = { timeout: 10_000, interval: 2 };
 export const HELLO: ServerHello = {

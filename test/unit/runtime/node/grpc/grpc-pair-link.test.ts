@@ -1,5 +1,6 @@
 /** What two streams, each of which can fail alone, do as one link. */
 import { afterEach, describe, expect, it, vi } from "vitest";
+import { lastingPort } from "../../../lasting-port.js";
 import { TestNode, until } from "./grpc-test-node.js";
 import { TestProxy } from "./grpc-test-proxy.js";
 
@@ -19,7 +20,8 @@ interface Pair {
 }
 
 async function pair(): Promise<Pair> {
-  const [one, two] = [new TestNode(1, {}), new TestNode(2, {})];
+  const one = new TestNode(1, { listenAddress: `127.0.0.1:${await lastingPort()}` });
+  const two = new TestNode(2, { listenAddress: `127.0.0.1:${await lastingPort()}` });
   const toOne = await new TestProxy(() => one.address).start();
   const toTwo = await new TestProxy(() => two.address).start();
   cleanups.push(

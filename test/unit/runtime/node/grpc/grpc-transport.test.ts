@@ -5,6 +5,7 @@ import { makeAuthority, makeNodeCertificate } from "../../../../../src/cli/certs
 import { DIAL_TIMEOUT_MS } from "../../../../../src/runtime/node/grpc/grpc-limits.js";
 import type { PeerHello } from "../../../../../src/runtime/transport.js";
 import { PeerServiceClient } from "../../../../../src/wire/index.js";
+import { lastingPort } from "../../../lasting-port.js";
 import { holdConnects, SILENT_HOST } from "../../../wire/held-connects.js";
 import { acquaint, mesh, TestNode, type TestNodeOptions, until } from "./grpc-test-node.js";
 import { TestProxy } from "./grpc-test-proxy.js";
@@ -18,7 +19,7 @@ afterEach(async () => {
 });
 
 async function started(number: number, options: TestNodeOptions = {}): Promise<TestNode> {
-  const node = new TestNode(number, options);
+  const node = new TestNode(number, { listenAddress: `127.0.0.1:${await lastingPort()}`, ...options });
   running.push(node);
   return node.start();
 }
