@@ -271,7 +271,11 @@ describe("a host with most of the members", () => {
     },
     number: undefined,
   };
-  const NEEDS_HOST = { message: expect.stringContaining("needs the vote of a second host") };
+  // A node that joins asks again if the refusal names members that are not heard.
+  const NEEDS_HOST = {
+    message: expect.stringContaining("needs the vote of a second host"),
+    metadata: { not_heard: expect.stringContaining("eu-5") },
+  };
 
   function removeDead(cluster: SimulatedCluster, nodeId: string): void {
     const { api } = cluster.node("eu-1-core-1");

@@ -480,6 +480,7 @@ export class LayoutVotes {
       return failure(
         "LAYOUT_REFUSED",
         `this change of the layout needs the vote of a second host, and these are not heard: ${namesOf(silent)}. Nothing was changed: start one of them, or remove them with \`atoll admin remove-member\``,
+        { not_heard: namesOf(silent), not_agreed: namesOf(notAgreed) },
       );
     const reasons = [
       ...(silent.length === 0 ? [] : [`; not heard, or of an earlier version: ${namesOf(silent)}`]),

@@ -19,6 +19,8 @@ const SSL_REASON = /SSL routines:[^:]*:([^:]+)/;
 const UNTRUSTED = /self.signed|unable to (?:verify|get)|signature failure/;
 /** What a member says that could not get the next layout voted for. */
 const NO_MAJORITY = /^no majority of the members /;
+/** What it says if only the cores of its own host could vote. */
+const NO_SECOND_HOST = /^this change of the layout needs the vote of a second host/;
 /** What a member says whose layout is older than the one in the store of this node. */
 const LAGS = /^this member lags: /;
 /** What it says if that later layout does not have it any more. */
@@ -96,6 +98,7 @@ export async function adminPortRefusal(
  * @param details what it has answered
  */
 export function withoutMajority(address: string, details: string): string | undefined {
+  if (NO_SECOND_HOST.test(details)) return `the member at ${address} has answered, but ${details}`;
   if (!NO_MAJORITY.test(details)) return undefined;
   // The rest is advice for an operator who changes the layout.
   const [cause] = details.split(". Nothing was changed");

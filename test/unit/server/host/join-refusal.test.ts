@@ -37,6 +37,11 @@ it("says that a member has answered where too few have voted, and how a first ho
   expect(withoutMajority("a:1", "Deadline exceeded")).toBeUndefined();
 });
 
+it("passes on the advice of a member that lacks the vote of a second host", () => {
+  const details = "this change of the layout needs the vote of a second host, and these are not heard: eu-4";
+  expect(withoutMajority("a:1", details)).toBe(`the member at a:1 has answered, but ${details}`);
+});
+
 it("gives the reason of a failed handshake without the codes and places of OpenSSL", async () => {
   const details =
     "No connection established. Last error: Error: 80CC46FF:error:0A000460:SSL routines:ssl3_read_bytes:tlsv1 alert no application protocol:" +
