@@ -6,5 +6,5 @@ export interface AdminCallOptions {
   /** Milliseconds until the call fails with DEADLINE_EXCEEDED. Default: 5000, and 15000 to change who the members are or what they hold. */
   readonly timeoutMs?: number;
   /** Aborts the call with CANCELLED. */
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
 }

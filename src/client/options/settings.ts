@@ -32,7 +32,7 @@ export interface ConnectOptions extends SignInOptions {
   /** For clusters that use TLS. Default: no TLS. */
   readonly tls?: TlsOptions;
   /** Aborts connecting. */
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
 }
 
 /**
@@ -92,7 +92,7 @@ export interface CallOptions {
    */
   readonly timeoutMs?: number;
   /** Aborts the call with CANCELLED. A write that was already sent may still be applied: see `maybeApplied`. */
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** Names a write, so that it can be repeated, even by another process, and is applied only once. */

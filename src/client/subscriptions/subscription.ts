@@ -18,7 +18,7 @@ export interface SubscribeOptions {
    */
   readonly withExisting?: boolean;
   /** Ends the subscription's loop with CANCELLED. */
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
 }
 
 export const SUBSCRIBE_OPTIONS = optionNames<SubscribeOptions & TextKeys>({

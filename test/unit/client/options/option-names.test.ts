@@ -272,3 +272,11 @@ it.each([
     `the options are ${what}: give an object like { endpoints: ["127.0.0.1:7400"] }`,
   );
 });
+
+it("takes a signal that may be undefined, also by its types under exactOptionalPropertyTypes", async () => {
+  const passedOn: { readonly signal: AbortSignal | undefined } = { signal: undefined };
+  const { address } = (await FakeCluster.start({ eu: 1 })).node("eu-1");
+  await using db = await connect({ endpoints: [address], ...passedOn });
+  await db.register("b").put("k", 1, passedOn);
+  expect((await db.register("b").get("k", passedOn)).value).toBe(1);
+});
