@@ -6,7 +6,7 @@
  */
 import { renameSync, writeFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import type { Log, PeerHello } from "../../runtime/index.js";
 import type { Layout } from "../../topology/index.js";
 import { FOUNDING_FILE, hasNeverRun } from "../config/cluster-layout.js";
@@ -37,7 +37,8 @@ export async function claimCheck(
   const founders = cluster.kind === "members" ? cluster.members.length : 1;
   const file = join(hostFolder ?? dataFolder, FOUNDING_FILE);
   const note = (line: string): void => {
-    const partial = join(dataFolder, `${FOUNDING_FILE}.partial`);
+    // The cores of a host write at the same time, and their own folders may not exist yet.
+    const partial = `${file}.${basename(dataFolder)}.partial`;
     try {
       writeFileSync(partial, `${line}\n`, { flush: true });
       renameSync(partial, file);

@@ -696,6 +696,18 @@ export const CALLING: readonly Mutant[] = [
     ],
   },
   {
+    name: "founding-noted-in-a-missing-folder",
+    rule: "layouts",
+    why: "a core notes the founding before it has a folder",
+    edits: [
+      {
+        file: "src/server/host/founding.ts",
+        find: "`${file}.${basename(dataFolder)}.partial`",
+        replace: "join(dataFolder, `${basename(file)}.partial`)",
+      },
+    ],
+  },
+  {
     name: "lag-by-a-wrong-clock",
     rule: "21",
     why: "lag is the own time minus the stamp",

@@ -576,6 +576,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "empty-list-as-a-bucket": { file: "test/unit/client/admin/access-admin.test.ts" },
   "denied-export-replaces-a-whole-one": { file: "test/unit/cli/data/export-command.test.ts" },
   "quarantine-written-again": { file: "test/unit/server/host/quarantine-file.test.ts" },
+  "founding-noted-in-a-missing-folder": { file: "test/unit/server/host/founding.test.ts" },
   "lag-by-a-wrong-clock": { file: "test/simulation/wrong-clocks.test.ts" },
   "row-ahead-is-a-mismatch": { file: "test/unit/replication/audit/audit.test.ts" },
   "distance-sets-the-pace": { file: "test/simulation/busy-partitions.test.ts" },
