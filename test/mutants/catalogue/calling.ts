@@ -702,8 +702,9 @@ export const CALLING: readonly Mutant[] = [
     edits: [
       {
         file: "src/server/host/founding.ts",
-        find: "`${file}.${basename(dataFolder)}.partial`",
-        replace: "join(dataFolder, `${basename(file)}.partial`)",
+        find: "renameSync(partial, file);",
+        replace:
+          "renameSync(partial, join(dataFolder, FOUNDING_FILE)); renameSync(join(dataFolder, FOUNDING_FILE), file);",
       },
     ],
   },
