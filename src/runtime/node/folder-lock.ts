@@ -9,6 +9,7 @@ import { join, resolve } from "node:path";
 import { Level } from "level";
 import { StoreError } from "../store.js";
 import { toStoreError } from "./level/level-error.js";
+import { makeFolder } from "./make-folder.js";
 import { filesIn } from "./store-files.js";
 
 /**
@@ -58,8 +59,10 @@ export class FolderLock {
   }
 
   async #open(): Promise<StoreError | undefined> {
-    const database = new Level(this.#folder);
     try {
+      // If `level` cannot make the folder, it reports it as missing, also on a full disk.
+      makeFolder(this.#folder);
+      const database = new Level(this.#folder);
       await database.open();
       this.#held = database;
       return undefined;

@@ -135,6 +135,21 @@ describe("the store of a folder", () => {
     await expect(openStore(disk)).rejects.toThrow(cause);
   });
 
+  test("finds the disk full if the folder of its lock cannot be made", async () => {
+    const failure = (code: string) => Object.assign(new Error(code), { code });
+    // With `recursive`, Node.js reports a folder that it could not make as missing.
+    vi.spyOn(fs.promises, "mkdir").mockRejectedValue(failure("ENOENT"));
+    vi.spyOn(fs, "mkdirSync").mockImplementation(() => {
+      throw failure("ENOSPC");
+    });
+    syncBuiltinESMExports();
+    onTestFinished(() => {
+      vi.restoreAllMocks();
+      syncBuiltinESMExports();
+    });
+    await expect(openStore(disk)).rejects.toMatchObject({ code: "DISK_FULL" });
+  });
+
   test("says how much room it needs, which its logs tell", async () => {
     await mkdir(join(folder, "store"));
     await writeFile(join(folder, "store", "000005.log"), "");
