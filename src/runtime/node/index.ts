@@ -2,7 +2,7 @@
 
 export { createOnce, replaceDurably } from "./durable-files.js";
 export { FolderHistory } from "./folder-history.js";
-export { freeBytes, lacksInodes } from "./free-space.js";
+export { freeBytes, lackBesideRoom, lacksInodes, roomToOpen } from "./free-space.js";
 export { JoinLaterError } from "./grpc/grpc-acceptor.js";
 export { packLayout, unpackLayout } from "./grpc/grpc-hello.js";
 export { limitsFor } from "./grpc/grpc-limits.js";

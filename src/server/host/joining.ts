@@ -17,7 +17,15 @@ import {
 } from "@grpc/grpc-js";
 import { FEATURE_LEVEL } from "../../codec/index.js";
 import { type Log, StoreError } from "../../runtime/index.js";
-import { cannotRead, codeOf, NodeDisk, packLayout, replaceDurably } from "../../runtime/node/index.js";
+import {
+  cannotRead,
+  codeOf,
+  lackBesideRoom,
+  NodeDisk,
+  packLayout,
+  replaceDurably,
+  roomToOpen,
+} from "../../runtime/node/index.js";
 import {
   decodeLayout,
   encodeLayout,
@@ -222,7 +230,8 @@ async function whileLocked<T>({ dataFolder }: ServerConfig, log: Log, work: () =
     return await new NodeDisk(dataFolder, log).whileLocked(work);
   } catch (error) {
     if (!(error instanceof StoreError) || error.code !== "DISK_FULL") throw error;
-    const message = `the disk of the data folder ${dataFolder} is too full: make room, and start the node again`;
+    const lack = lackBesideRoom(dataFolder, roomToOpen(join(dataFolder, "store"))) ?? "make room";
+    const message = `the disk of the data folder ${dataFolder} is too full: ${lack}, and start the node again`;
     throw new Error(message, { cause: error });
   }
 }

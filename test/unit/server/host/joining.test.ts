@@ -1,7 +1,9 @@
 /** A member that comes back at other addresses, and asks the cluster first. */
 import { once } from "node:events";
+import fs from "node:fs";
 import { mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { createServer as createHttpServer } from "node:http";
+import { syncBuiltinESMExports } from "node:module";
 import type { AddressInfo, Socket } from "node:net";
 import { join } from "node:path";
 import {
@@ -85,11 +87,22 @@ it("a node that has joined does not start with the id of another cluster", async
   await expect(joinCluster(config, config.cluster, showing, SILENT)).rejects.toThrow("and not of other");
 });
 
-it("a node that ends because its disk is too full to join does not promise to try again", async () => {
+it.each([
+  ["make room", { bavail: 0, bfree: 0 }],
+  ["it has no free inodes \\(df -i\\), so delete other files on it", { ffree: 0, files: 200 }],
+])("a node whose disk is too full to join ends, and says: %s", async (advice, lack) => {
   const full = new StoreError("DISK_FULL", "the disk is too full: the node tries again once 1 MiB are free");
-  const locking = vi.spyOn(NodeDisk.prototype, "whileLocked").mockRejectedValue(full);
-  onTestFinished(() => locking.mockRestore());
-  await expect(comeBack(BEFORE)).rejects.toThrow(/is too full: make room, and start the node again$/);
+  vi.spyOn(NodeDisk.prototype, "whileLocked").mockRejectedValue(full);
+  const reported = { ...fs.statfsSync("."), ...lack };
+  vi.spyOn(fs, "statfsSync").mockReturnValue(reported);
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    vi.restoreAllMocks();
+    syncBuiltinESMExports();
+  });
+  await expect(comeBack(BEFORE)).rejects.toThrow(
+    new RegExp(`is too full: ${advice}, and start the node again$`),
+  );
 });
 
 /** The data folder of n2, which joined the cluster of `BEFORE`. */
