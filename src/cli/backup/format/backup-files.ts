@@ -1,9 +1,10 @@
 /** The files of a backup, in a folder. */
 import { createHash } from "node:crypto";
-import { mkdir, open, readdir, readFile, rename, rm, stat, utimes, writeFile } from "node:fs/promises";
+import { open, readdir, readFile, rename, rm, stat, utimes, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { failed } from "../../failure.js";
 import { flushFolder } from "../../flush-folder.js";
+import { makeFolders } from "../../make-folders.js";
 
 /** What a backup is written to. */
 export interface BackupTarget {
@@ -59,7 +60,7 @@ export class BackupFolder implements BackupTarget, BackupSource {
   }
 
   async write(name: string, pieces: readonly Buffer[]): Promise<void> {
-    await mkdir(this.path, { recursive: true });
+    await makeFolders(this.path);
     const unfinished = join(this.path, `${name}${UNFINISHED}`);
     await using file = await open(unfinished, "w");
     try {
@@ -90,7 +91,7 @@ export class BackupFolder implements BackupTarget, BackupSource {
 
   /** Says that a file will be written, once all that it stands for is there. */
   async announce(name: string): Promise<void> {
-    await mkdir(this.path, { recursive: true });
+    await makeFolders(this.path);
     await writeFile(join(this.path, `${name}${UNFINISHED}`), "");
   }
 

@@ -1,6 +1,7 @@
 /** Backups in real folders and streams, and their key files. */
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import fs, { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { open } from "node:fs/promises";
+import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { PassThrough, Readable, Writable } from "node:stream";
@@ -18,7 +19,7 @@ function folder(): string {
 }
 
 test("a folder keeps files, lines and their sizes, and has no file that is unfinished", async () => {
-  const files = new BackupFolder(join(folder(), "new"));
+  const files = new BackupFolder(join(folder(), "new", "below"));
   expect(await files.names()).toEqual([]);
   await files.write("one", [Buffer.from("a"), Buffer.from("bc")]);
   await files.append("lines", "first\n");
@@ -41,6 +42,23 @@ test("a write that finds the disk full names the folder", async () => {
   const named = { code: "ENOSPC", path: files.path };
   await expect(files.write("one", [])).rejects.toMatchObject(named);
   await expect(files.append("lines", "first\n")).rejects.toMatchObject(named);
+});
+
+test.each(["ENOSPC", "EROFS"])("a folder that cannot be made for %s is not called missing", async (code) => {
+  const files = new BackupFolder(join(folder(), "new"));
+  // With `recursive`, Node.js reports a folder that it could not make as missing.
+  const making = vi
+    .spyOn(fs.promises, "mkdir")
+    .mockImplementation((_path, options) =>
+      Promise.reject(Object.assign(new Error("failed"), { code: options === undefined ? code : "ENOENT" })),
+    );
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    making.mockRestore();
+    syncBuiltinESMExports();
+  });
+  await expect(files.write("one", [])).rejects.toMatchObject({ code });
+  await expect(files.announce("one")).rejects.toMatchObject({ code });
 });
 
 test("a write that fails for another reason names the file", async () => {
