@@ -347,6 +347,8 @@ export class NodeDisk implements Disk {
   /** @param isDisordered what it reads may be old before all was compacted */
   async #openLevel(found: FoundManifest, isDisordered = false): Promise<LevelStore | StoreError> {
     this.#history.searchedAtFreeBytes = undefined;
+    // If `level` cannot make the folder, it reports it as missing, also on a full disk.
+    if (found.kind === "none") makeFolder(this.#storeFolder);
     const wasUnchecked = existsSync(this.#uncheckedMarker);
     createDurably(this.#uncheckedMarker);
     const options = { ...LEVEL_OPTIONS, createIfMissing: found.kind === "none" };

@@ -135,10 +135,16 @@ describe("the store of a folder", () => {
     await expect(openStore(disk)).rejects.toThrow(cause);
   });
 
-  test("finds the disk full if the folder of its lock cannot be made", async () => {
+  test.each([
+    ["lock", "store"],
+    ["store", "lock"],
+  ])("finds the disk full if the folder %s cannot be made", async (name, other) => {
+    await mkdir(join(folder, other));
     const failure = (code: string) => Object.assign(new Error(code), { code });
     // With `recursive`, Node.js reports a folder that it could not make as missing.
-    vi.spyOn(fs.promises, "mkdir").mockRejectedValue(failure("ENOENT"));
+    vi.spyOn(fs.promises, "mkdir").mockImplementation((path) =>
+      path === join(folder, name) ? Promise.reject(failure("ENOENT")) : Promise.resolve(undefined),
+    );
     vi.spyOn(fs, "mkdirSync").mockImplementation(() => {
       throw failure("ENOSPC");
     });
