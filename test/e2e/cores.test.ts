@@ -1,8 +1,10 @@
 /** One host with a node for each core, as real processes: they serve as one, and none is left when one is gone. */
 
 import { once } from "node:events";
+import { rm, writeFile } from "node:fs/promises";
 import { createServer } from "node:net";
 import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { expect, it, onTestFinished } from "vitest";
 import { z } from "zod";
 import { findFreeRange } from "../../cluster/index.js";
@@ -142,4 +144,34 @@ it("does not start in part", async () => {
   expect(stderr).toContain(`local-1-core-2: listen.client: cannot listen on 127.0.0.1:${port}`);
   expect(code).toBe(1);
   expect(JSON.parse(stdout)).toMatchObject({ error: { code: "FAILED" } });
+});
+
+it("notices that its stores are lost, also if its first start had to wait for room", async () => {
+  const folder = temporaryFolder();
+  const [data, full] = [join(folder, "data"), join(folder, "full.mjs")];
+  // The disk seems full for as long as this file is there.
+  await writeFile(
+    full,
+    `import fs from "node:fs";
+    import { syncBuiltinESMExports } from "node:module";
+    const { statfsSync } = fs;
+    fs.statfsSync = (path) =>
+      fs.existsSync(new URL(import.meta.url)) ? { ...statfsSync(path), bavail: 0, bfree: 0 } : statfsSync(path);
+    syncBuiltinESMExports();`,
+  );
+  const first = await findFreeRange(6);
+  const flags = ["--cores", "2", "--data", data, ...portFlags(first)];
+  const host = new NodeProcess(flags, { NODE_OPTIONS: `--import ${pathToFileURL(full)}` });
+  for (const port of [first + 2, first + 5]) {
+    const told = async () => (await fetch(`http://127.0.0.1:${port}/readyz`)).text();
+    await expect.poll(told, { timeout: 60_000 }).toContain("is too full");
+  }
+  await rm(full);
+  await host.document();
+  await host.stop();
+
+  for (const core of ["core-1", "core-2"]) await rm(join(data, core), { recursive: true });
+  await expect(new NodeProcess(flags).document()).resolves.toMatchObject({
+    error: { message: expect.stringContaining("has no store any more") },
+  });
 });

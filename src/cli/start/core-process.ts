@@ -62,6 +62,8 @@ async function run({ foundingHostFolder, isFirstCore, settings }: CoreStart): Pr
     const { client: endpoint, peer, admin } = server.addresses;
     await tell({ kind: "listens", endpoint, peer, admin });
     if (await untilReady(server, (reason) => void tell({ kind: "waits", reason }))) {
+      // A node that had to wait for room on its disk has made its store only now.
+      await noteCoreStore(server.config.dataFolder);
       const { partitionsHeld, peers } = server.status();
       await tell({ kind: "ready", isEmpty: partitionsHeld === 0, peers: peers.map(({ nodeId }) => nodeId) });
     }
