@@ -3,9 +3,10 @@
  * and a way out.
  */
 import { existsSync } from "node:fs";
-import { mkdir, open, readFile, rename, rm } from "node:fs/promises";
+import { open, readFile, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { type CommandFailure, failed } from "../failure.js";
+import { makeFolders } from "../make-folders.js";
 import { openReplacement } from "../open-replacement.js";
 import type { CertificatePair } from "./authority.js";
 
@@ -26,7 +27,7 @@ export async function read(path: string, advice: string): Promise<string> {
 }
 
 export async function makeFolder(dir: string): Promise<void> {
-  await mkdir(dir, { recursive: true }).catch((error: unknown) => {
+  await makeFolders(dir).catch((error: unknown) => {
     throw failed(`the folder ${dir} cannot be made: ${causeOf(error)}`, "--dir names another one");
   });
 }
