@@ -52,6 +52,8 @@ export interface AtollServerOptions {
   readonly signal?: AbortSignal;
   /** The data folder of the host, if the node is one of its cores, and the host has drawn the id of the cluster. See `claimCheck`. */
   readonly foundingHostFolder?: string | undefined;
+  /** The member list has only the cores of this node's host, and the host has made it. So no operator can add the members that it lacks. */
+  readonly isListOfOwnCores?: boolean | undefined;
   /** The server calls it when its node begins to write a quarantine, which may take long. The server ends afterwards. */
   readonly onQuarantine?: (() => void) | undefined;
   /**
@@ -186,7 +188,7 @@ export class AtollServer {
     try {
       await server.#open(credentials.clients, options);
       if (config.cluster.kind === "single") await noteStore(config.dataFolder, config.dataFolder);
-      tellUnlisted(config, server.#host.layout, log);
+      if (options.isListOfOwnCores !== true) tellUnlisted(config, server.#host.layout, log);
       return server;
     } catch (error) {
       await server.stop();

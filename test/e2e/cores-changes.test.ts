@@ -69,7 +69,8 @@ it("goes on without a core that has left, also without its folder, and ends with
 
   const again = new NodeProcess(flags);
   expect(Host.parse(await again.document()).nodes.map((node) => node.id)).toEqual([first.id]);
-  expect(await again.stop()).toMatchObject({ code: 0 });
+  // The host has no member list in which an operator could name the other node.
+  expect(await again.stop()).toMatchObject({ code: 0, stderr: expect.not.stringContaining("does not name") });
   await rm(join(data, "core-2"), { recursive: true });
 
   const last = new NodeProcess(flags);

@@ -13,6 +13,7 @@ export const CoreCommand = z.discriminatedUnion("kind", [
     kind: z.literal("start"),
     settings: z.unknown(),
     foundingHostFolder: z.string().optional(),
+    isListOfOwnCores: z.boolean().optional(),
     isFirstCore: z.boolean().optional(),
   }),
   Probe,
@@ -25,7 +26,7 @@ export const CoreCommand = z.discriminatedUnion("kind", [
 export type CoreCommand = z.infer<typeof CoreCommand>;
 
 /**
- * The settings are those of this node alone, complete and in the shape of the file. For the folder, see `AtollServerOptions`. The first
+ * The settings are those of this node alone, complete and in the shape of the file. For the folder and the list, see `AtollServerOptions`. The first
  * core has the ports that the host was configured with.
  */
 export type CoreStart = Omit<Extract<CoreCommand, { kind: "start" }>, "kind">;

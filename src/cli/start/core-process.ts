@@ -44,13 +44,19 @@ process.on("SIGHUP", () => void reread());
 // The parent passes on what is printed here, and may be gone.
 for (const output of [process.stdout, process.stderr]) output.on("error", () => {});
 
-async function run({ foundingHostFolder, isFirstCore, settings }: CoreStart): Promise<void> {
+async function run({
+  foundingHostFolder,
+  isFirstCore,
+  isListOfOwnCores,
+  settings,
+}: CoreStart): Promise<void> {
   // As in a node that was started by itself: what gRPC would print, errors say.
   setLogVerbosity(logVerbosity.NONE);
   try {
     running = Promise.resolve().then(() =>
       AtollServer.start(parseConfig(settings), {
         foundingHostFolder,
+        isListOfOwnCores,
         signal: stopping.signal,
         onQuarantine: () => void tell({ kind: "saves" }),
         otherCoresProblem: isFirstCore === true ? () => otherCores.ask() : undefined,

@@ -68,13 +68,14 @@ async function startGroup(config: CoresConfig): Promise<CoreGroup> {
   // The members that a host leaves behind when it ends half way could take the majority from a small cluster.
   if (membership === "join") for (const node of nodes) await checkPorts(parseConfig(node));
   const newcomers = membership === "join" ? nodes.filter((node) => !hasCoreJoined(node)) : [];
-  const foundingHostFolder = membership === "own" && clusterId === undefined ? dataFolder : undefined;
+  const isListOfOwnCores = membership === "own";
+  const foundingHostFolder = isListOfOwnCores && clusterId === undefined ? dataFolder : undefined;
   const firstId = config.nodes[0]?.node;
   return new CoreGroup(
     new Map(
       nodes.map((settings) => [
         settings.node ?? "",
-        { settings, foundingHostFolder, isFirstCore: settings.node === firstId },
+        { settings, foundingHostFolder, isListOfOwnCores, isFirstCore: settings.node === firstId },
       ]),
     ),
     new Set(newcomers.map(({ node = "" }) => node)),
