@@ -3,6 +3,8 @@ import type { ClientUnaryCall, CallOptions as GrpcCallOptions, requestCallback }
 import type { AdminServiceClient, admin } from "../../wire/index.js";
 import { AtollError } from "../errors/atoll-error.js";
 import { checkOptions, optionNames } from "../options/option-names.js";
+import { boundBytes } from "../values/key.js";
+import { checkFields, checkText } from "./argument-types.js";
 import type { AdminCallOptions } from "./call-options.js";
 import { wholeNumber } from "./whole-number.js";
 
@@ -113,6 +115,7 @@ export class AccessAdmin {
     password: string | undefined,
     options: AdminCallOptions = {},
   ): Promise<AccessChanged> {
+    checkText("name", name);
     // The wire would turn an object into the password "[object Object]".
     if (typeof (password ?? "") !== "string")
       throw AtollError.invalid(
@@ -126,6 +129,7 @@ export class AccessAdmin {
 
   /** Gives a user another password, or none if it is empty. A user may do this for itself. */
   async setPassword(user: string, password: string, options: AdminCallOptions = {}): Promise<AccessChanged> {
+    checkText("user", user);
     if (typeof password !== "string")
       throw AtollError.invalid(
         "password",
@@ -137,25 +141,31 @@ export class AccessAdmin {
   }
 
   /** Removes a user with its rights and tokens. Whoever has signed in as this user is refused from then on. */
-  removeUser(name: string, options: AdminCallOptions = {}): Promise<AccessChanged> {
+  async removeUser(name: string, options: AdminCallOptions = {}): Promise<AccessChanged> {
+    checkText("name", name);
     return this.#change(options, (callOptions, done) => this.#stub.removeUser({ name }, callOptions, done));
   }
 
   /** Gives a user a right, beside those that it has. */
   async grant(user: string, right: Right, options: AdminCallOptions = {}): Promise<AccessChanged> {
+    checkText("user", user);
     const request = { user, right: wireRight(right) };
     return this.#change(options, (callOptions, done) => this.#stub.grantRight(request, callOptions, done));
   }
 
   /** Takes a right back. @param right exactly as it was granted */
   async revoke(user: string, right: Right, options: AdminCallOptions = {}): Promise<AccessChanged> {
+    checkText("user", user);
     const request = { user, right: wireRight(right) };
     return this.#change(options, (callOptions, done) => this.#stub.revokeRight(request, callOptions, done));
   }
 
   /** Makes a token, with which a program signs in as this user. A user may do this for itself. */
   async createToken(user: string, options: TokenOptions = {}): Promise<TokenCreated> {
+    checkText("user", user);
+    checkFields("options", options, "{ days: 30 }");
     const { days = 0, note = "", ...callOptions } = options;
+    checkText("note", note);
     if (options.days !== undefined) wholeNumber("days", days, 1);
     const { info, nodesLacking, token } = await this.#call<admin.CreateTokenResponse__Output>(
       callOptions,
@@ -166,7 +176,8 @@ export class AccessAdmin {
   }
 
   /** Removes a token. Whoever has signed in with it is refused from then on. */
-  removeToken(id: string, options: AdminCallOptions = {}): Promise<AccessChanged> {
+  async removeToken(id: string, options: AdminCallOptions = {}): Promise<AccessChanged> {
+    checkText("id", id);
     return this.#change(options, (callOptions, done) => this.#stub.removeToken({ id }, callOptions, done));
   }
 
@@ -195,8 +206,8 @@ const RIGHT_FIELDS = optionNames<Right>({ verb: true, bucket: true, prefix: true
 /** @throws AtollError INVALID_ARGUMENT for an unknown field, or a bucket or prefix that is undefined or empty: the right would hold for all */
 function wireRight(right: Right): admin.Right {
   checkOptions(right, RIGHT_FIELDS);
-  const { bucket = "", prefix = new Uint8Array(), verb } = right;
-  const bytes = Buffer.from(prefix);
+  const { bucket = "", prefix, verb } = right;
+  const bytes = boundBytes(prefix, "prefix");
   if ("bucket" in right && (typeof bucket !== "string" || bucket === ""))
     throw AtollError.invalid(
       "bucket",

@@ -4,6 +4,7 @@ import type { AdminServiceClient, admin } from "../../wire/index.js";
 import { AtollError } from "../errors/atoll-error.js";
 import type { ConsistencyLevel } from "../options/consistency.js";
 import type { AccessChanged } from "./access-admin.js";
+import { checkFields, checkText } from "./argument-types.js";
 import type { AdminCallOptions } from "./call-options.js";
 
 /** What a bucket has of one data type. */
@@ -101,12 +102,14 @@ export class BucketAdmin {
     settings: { readonly [Name in keyof BucketSettings]: BucketSettings[Name] | undefined },
     options: AdminCallOptions = {},
   ): Promise<AccessChanged> {
+    checkText("bucket", bucket);
+    checkFields("settings", settings, "{ ttlMs: 60_000 }");
     const stray = Object.keys(settings).find((name) => !(name in NAMES));
     if (stray !== undefined)
       throw AtollError.invalid(stray, `is no setting; there are ${Object.keys(NAMES).join(", ")}`);
     const asked = Object.entries(settings).map(([name, value]) => [
       NAMES[name as keyof BucketSettings],
-      value === undefined ? "" : String(value),
+      settingText(name, value),
     ]);
     const { nodesLacking } = await this.#send<admin.AlterBucketResponse__Output>(
       options,
@@ -116,6 +119,14 @@ export class BucketAdmin {
     );
     return { nodesLacking };
   }
+}
+
+/** On the wire, an empty text resets the setting. */
+function settingText(name: string, value: unknown): string {
+  if (value === undefined) return "";
+  const text = String(value);
+  if (text !== "") return text;
+  throw AtollError.invalid(name, `${name} is empty: give it a value, or undefined to reset it`);
 }
 
 function typeNamed(type: string): BucketContents["type"] {

@@ -2,6 +2,7 @@
 import type { ClientUnaryCall, CallOptions as GrpcCallOptions, requestCallback } from "@grpc/grpc-js";
 import type { AdminServiceClient, admin } from "../../wire/index.js";
 import { checkOptions, optionNames } from "../options/option-names.js";
+import { checkFields, nodeIdList } from "./argument-types.js";
 import { type AdminCallOptions, LAYOUT_TIMEOUT_MS } from "./call-options.js";
 import { wholeNumber } from "./whole-number.js";
 
@@ -207,26 +208,36 @@ export class LayoutAdmin {
 
   /** Adds to the plan. Nothing moves before it is applied. */
   async plan(edit: LayoutEdit, options: AdminCallOptions = {}): Promise<LayoutChanged> {
+    checkFields("edit", edit, "{ replicasPerRegion: 3 }");
     checkOptions(edit, EDIT_FIELDS);
     const { capacities = {}, leaving = [], replicasPerRegion = 0 } = edit;
+    checkFields("capacities", capacities, '{ "eu-1": 100 }');
     for (const [nodeId, capacity] of Object.entries(capacities))
       wholeNumber(`capacities.${nodeId}`, capacity);
     wholeNumber("replicasPerRegion", replicasPerRegion);
-    const asked = { capacities: { ...capacities }, leaving: [...leaving], replicasPerRegion };
+    const asked = {
+      capacities: { ...capacities },
+      leaving: nodeIdList("leaving", leaving),
+      replicasPerRegion,
+    };
     return this.#change({ action: "LAYOUT_ACTION_PLAN", ...asked }, options);
   }
 
   /** Forgets the plan. */
-  async revert({ version = 0, ...options }: RevertOptions = {}): Promise<LayoutChanged> {
+  async revert(options: RevertOptions = {}): Promise<LayoutChanged> {
+    checkFields("options", options, "{ version: 7 }");
+    const { version = 0, ...callOptions } = options;
     checkVersion(version);
-    return this.#change({ action: "LAYOUT_ACTION_REVERT", version }, options);
+    return this.#change({ action: "LAYOUT_ACTION_REVERT", version }, callOptions);
   }
 
   /** Begins what is planned. Resolves when the move has begun; `describe` shows how far it is. */
-  async apply({ maxMbps, version = 0, ...options }: ApplyOptions = {}): Promise<LayoutChanged> {
+  async apply(options: ApplyOptions = {}): Promise<LayoutChanged> {
+    checkFields("options", options, "{ version: 7 }");
+    const { maxMbps, version = 0, ...callOptions } = options;
     if (maxMbps !== undefined) wholeNumber("maxMbps", maxMbps, 1, MAX_MBPS);
     checkVersion(version);
-    return await this.#change({ action: "LAYOUT_ACTION_APPLY", maxMbps: maxMbps ?? 0, version }, options);
+    return await this.#change({ action: "LAYOUT_ACTION_APPLY", maxMbps: maxMbps ?? 0, version }, callOptions);
   }
 
   /** Ends what is under way. What has moved by then stays where it is. */
@@ -238,8 +249,11 @@ export class LayoutAdmin {
    * Removes members that were lost at once: whole regions, half of the cluster, or more. What only they have is lost to the cluster.
    * If they come back, they save that to a quarantine file, and end.
    */
-  giveUp(nodeIds: readonly string[], options: AdminCallOptions = {}): Promise<LayoutChanged> {
-    return this.#change({ action: "LAYOUT_ACTION_GIVE_UP", leaving: [...nodeIds] }, options);
+  async giveUp(nodeIds: readonly string[], options: AdminCallOptions = {}): Promise<LayoutChanged> {
+    return this.#change(
+      { action: "LAYOUT_ACTION_GIVE_UP", leaving: nodeIdList("nodeIds", nodeIds) },
+      options,
+    );
   }
 
   async #change(request: admin.ChangeLayoutRequest, options: AdminCallOptions): Promise<LayoutChanged> {
