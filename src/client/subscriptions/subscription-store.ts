@@ -20,6 +20,7 @@ import {
   subscriptionsIn,
   targetKey,
 } from "../../codec/index.js";
+import { LimitWaits } from "../calls/limit-waits.js";
 import { AtollError } from "../errors/atoll-error.js";
 import type { ConsistencyLevel } from "../options/consistency.js";
 import { givenText } from "../options/given.js";
@@ -36,6 +37,8 @@ const KEPT_MS = 7 * 24 * 60 * 60 * 1_000;
 const DELETION_KEPT_MS = 2 * KEPT_MS;
 /** Of each call. Shorter than the lease, so that one that hangs does not end it. */
 const CALL_MS = 3_000;
+/** How long a write waits for the limit of its user. */
+const LIMIT_WAIT_MS = LEASE_MS / 2;
 
 const JSON_TEXT: Codec<string> = {
   encode: (json) => ({ data: Buffer.from(json), encoding: "json" }),
@@ -125,11 +128,11 @@ export class SubscriptionStore {
 
   /** The consumer is alive for `LEASE_MS` from now. */
   async putConsumer(id: string): Promise<void> {
-    await this.#rows.put(consumerKey(this.#name, id), "{}", { ...CALL, ttlMs: LEASE_MS });
+    await withinLimit(() => this.#rows.put(consumerKey(this.#name, id), "{}", { ...CALL, ttlMs: LEASE_MS }));
   }
 
   async deleteConsumer(id: string): Promise<void> {
-    await this.#rows.delete(consumerKey(this.#name, id), CALL);
+    await withinLimit(() => this.#rows.delete(consumerKey(this.#name, id), CALL));
   }
 
   async #read(consistency: ConsistencyLevel): Promise<Stored | undefined> {
@@ -148,8 +151,9 @@ export class SubscriptionStore {
     const json = JSON.stringify({ ...value, generation });
     const options = { ...CALL, ttlMs: KEPT_MS };
     return this.#ifUnchanged(async () => {
-      const put = await this.#rows.put(key, json, { ...options, ...conditionOf(context) });
-      if (generation.after !== "") await this.#rows.put(copyKey(key, generation.after), json, options);
+      const put = await withinLimit(() => this.#rows.put(key, json, { ...options, ...conditionOf(context) }));
+      if (generation.after !== "")
+        await withinLimit(() => this.#rows.put(copyKey(key, generation.after), json, options));
       return put.context;
     });
   }
@@ -166,6 +170,23 @@ export class SubscriptionStore {
 }
 
 const CALL = { consistency: "LOCAL_QUORUM", timeoutMs: CALL_MS } as const;
+
+/**
+ * A round writes all shares at once, which may be more than the user may do in a second. Without waiting, every round would fail,
+ * however long the consumer rested before it.
+ */
+async function withinLimit<Result>(write: () => Promise<Result>): Promise<Result> {
+  const waits = new LimitWaits();
+  const endMs = performance.now() + LIMIT_WAIT_MS;
+  for (;;)
+    try {
+      return await write();
+    } catch (thrown) {
+      const error = AtollError.from(thrown);
+      const isLimit = error.metadata.retry_after_ms !== undefined;
+      if (!isLimit || !(await waits.mayRetry(error, undefined, endMs))) throw thrown;
+    }
+}
 
 function conditionOf(context: Uint8Array | undefined): { ifAbsent: true } | { ifUnchanged: Uint8Array } {
   return context === undefined ? { ifAbsent: true } : { ifUnchanged: context };
