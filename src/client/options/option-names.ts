@@ -54,6 +54,8 @@ export function checkOptions(
       "options",
       `the options are ${options === null ? "null" : `a ${typeof options}`}: ${advice}`,
     );
+  // A promise has no fields, so a put would lose its condition, and a scan its prefix.
+  if (options instanceof Promise) throw AtollError.invalid("options", "the options are a promise: await it");
   for (const name in options) {
     const kind = known.get(name);
     if (kind === undefined) throw unknownOption(name, known);

@@ -280,3 +280,13 @@ it("takes a signal that may be undefined, also by its types under exactOptionalP
   await db.register("b").put("k", 1, passedOn);
   expect((await db.register("b").get("k", passedOn)).value).toBe(1);
 });
+
+it("refuses options that were not awaited, without which a call would do something else", async () => {
+  const bucket = (await (await FakeCluster.start({ eu: 1 })).connect()).register("b");
+  const calls = [
+    () => method(bucket, "put")("k", 1, Promise.resolve({ ifAbsent: true })),
+    () => method(bucket, "scan")(Promise.resolve({ prefix: "eu:" })),
+    () => method(bucket, "watch")(Promise.resolve({ prefix: "eu:" })),
+  ];
+  for (const call of calls) expect((await refusal(call)).message).toContain("the options are a promise");
+});
