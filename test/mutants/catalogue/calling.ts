@@ -649,7 +649,7 @@ export const CALLING: readonly Mutant[] = [
   },
   {
     name: "object-as-a-password",
-    rule: "calls",
+    rule: "users",
     why: "a password is a string",
     edits: [
       {
@@ -661,7 +661,7 @@ export const CALLING: readonly Mutant[] = [
   },
   {
     name: "empty-list-as-a-bucket",
-    rule: "calls",
+    rule: "users",
     why: "a right is never wider than what was asked for",
     edits: [
       {
@@ -673,7 +673,7 @@ export const CALLING: readonly Mutant[] = [
   },
   {
     name: "denied-export-replaces-a-whole-one",
-    rule: "calls",
+    rule: "backups",
     why: "an export that may read nothing keeps the earlier file",
     edits: [
       {
@@ -705,6 +705,66 @@ export const CALLING: readonly Mutant[] = [
         find: "renameSync(partial, file);",
         replace:
           "renameSync(partial, join(dataFolder, FOUNDING_FILE)); renameSync(join(dataFolder, FOUNDING_FILE), file);",
+      },
+    ],
+  },
+  {
+    name: "promise-as-options",
+    rule: "calls",
+    why: "options that were not awaited are refused",
+    edits: [
+      {
+        file: "src/client/options/option-names.ts",
+        find: "options instanceof Promise",
+        replace: "options instanceof Map",
+      },
+    ],
+  },
+  {
+    name: "number-as-admin-options",
+    rule: "calls",
+    why: "an administrative call never takes its defaults for a wrong argument",
+    edits: [
+      {
+        file: "src/client/admin/argument-types.ts",
+        find: 'Object.prototype.toString.call(value) !== "[object Object]"',
+        replace: "value === null",
+      },
+    ],
+  },
+  {
+    name: "consumer-fails-at-a-rate-limit",
+    rule: "watches",
+    why: "the writes of a consumer wait for the limit of its user",
+    edits: [
+      {
+        file: "src/client/subscriptions/subscription-store.ts",
+        find: "const LIMIT_WAIT_MS = LEASE_MS / 2;",
+        replace: "const LIMIT_WAIT_MS = 0;",
+      },
+    ],
+  },
+  {
+    name: "lock-folder-left-to-level",
+    rule: "full disks",
+    why: "a disk without inodes for the lock counts as full",
+    edits: [
+      {
+        file: "src/runtime/node/folder-lock.ts",
+        find: "makeFolder(this.#folder);",
+        replace: "void makeFolder;",
+      },
+    ],
+  },
+  {
+    name: "store-folder-left-to-level",
+    rule: "full disks",
+    why: "a disk without inodes for a new store counts as full",
+    edits: [
+      {
+        file: "src/runtime/node/node-disk.ts",
+        find: 'if (found.kind === "none") makeFolder(this.#storeFolder);',
+        replace: "",
       },
     ],
   },
