@@ -201,8 +201,8 @@ export const CALLING: readonly Mutant[] = [
     edits: [
       {
         file: "src/client/subscriptions/subscription-store.ts",
-        find: 'if (generation.after !== "") await',
-        replace: "if (generation.sinceMs < 0) await",
+        find: 'if (generation.after !== "")\n',
+        replace: "if (generation.sinceMs < 0)\n",
       },
     ],
   },
