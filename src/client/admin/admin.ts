@@ -11,6 +11,7 @@ import { isWrongAddress, withAddress } from "../channels/transport-messages.js";
 import { AtollError } from "../errors/atoll-error.js";
 import { attemptFailure } from "../errors/attempt-failure.js";
 import { clientClosed } from "../errors/failure-messages.js";
+import { given } from "../options/given.js";
 import { onAbort } from "../options/on-abort.js";
 import { checkOptions, optionNames, SIGN_IN_OPTIONS } from "../options/option-names.js";
 import { checkEndpoint, checkTimeoutMs, TIMEOUT_MS_DEFAULT, type TlsOptions } from "../options/settings.js";
@@ -189,6 +190,11 @@ export class AdminClient implements AsyncDisposable {
   async repair(options: AdminRepairOptions = {}): Promise<RepairProgress> {
     checkOptions(options, REPAIR_OPTIONS);
     const { full = false, signal, timeoutMs, onProgress } = options;
+    if (onProgress !== undefined && typeof onProgress !== "function")
+      throw AtollError.invalid(
+        "onProgress",
+        `onProgress is ${given(onProgress)}: give a function, or leave it out`,
+      );
     this.#checkWanted(signal);
     const deadline =
       timeoutMs === undefined ? {} : { deadline: new Date(Date.now() + checkTimeoutMs(timeoutMs)) };

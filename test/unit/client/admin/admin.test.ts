@@ -78,6 +78,14 @@ describe("an admin client", () => {
     });
   });
 
+  it("refuses a repair whose onProgress is no function, before the node begins it", async () => {
+    const client = await adminOf({});
+    await expect(client.repair({ onProgress: 5 as never })).rejects.toMatchObject({
+      code: "INVALID_ARGUMENT",
+      metadata: { field: "onProgress" },
+    });
+  });
+
   it("gives status, lag, hints and digest as plain data", async () => {
     const client = await adminOf({
       GetStatus: (_call: unknown, done: sendUnaryData<admin.GetStatusResponse>) =>
