@@ -4,7 +4,7 @@ import { access, constants, copyFile, lstat, realpath, rename, rm, stat } from "
 import { dirname } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { Command } from "commander";
-import { keyText } from "../../client/backup.js";
+import { isOverLimit, keyText, LimitWaits } from "../../client/backup.js";
 import type { AtollError, BatchResult } from "../../client/index.js";
 import { addClusterOptions, BULK_TIMEOUT_MS, type ClusterOptions } from "../client-options.js";
 import { isUnavailable, withBucket } from "../client-session.js";
@@ -99,7 +99,7 @@ async function exportRows(
       const rows =
         keys === undefined
           ? scannedLines(bucket, counts, progress)
-          : rowLines(bucket, keys, counts, progress);
+          : rowLines(bucket, keys, counts, progress, signal);
       return file === "-" ? printAll(rows) : writeWhole(rows, file, signal);
     });
     return counts;
@@ -192,6 +192,7 @@ async function* rowLines(
   { chunks, totalBytes }: LineSource,
   counts: ExportCounts,
   progress: ProgressBar,
+  signal: AbortSignal,
 ): AsyncGenerator<string> {
   let denial: AtollError | undefined;
   for await (const batch of batches(textLines(chunks, KEY_BYTES_MAX))) {
@@ -200,7 +201,7 @@ async function* rowLines(
       counts.problems.add(number, content.fault);
       return [];
     });
-    for (const { number, key, read } of await readListed(bucket, keys)) {
+    for (const { number, key, read } of await readListed(bucket, keys, signal)) {
       if (!read.ok) {
         if (read.error.code === "PERMISSION_DENIED") denial ??= read.error;
         counts.problems.add(number, inCommandTerms(read.error));
@@ -246,22 +247,49 @@ interface ListedRead extends ListedKey {
 /**
  * Reads the keys of a list, in its order. Lists carry blanks around their keys that nobody sees: a key that does not exist as
  * it is written is read without them, and a line of blanks is an empty line. Rejects when the cluster is not there,
- * or refuses the credentials.
+ * or refuses the credentials. Waits at a limit of the user, and rejects when nothing gets through any more.
  */
 export async function readListed(
   bucket: Pick<ValueBucket, "getMany">,
   keys: readonly ListedKey[],
+  signal?: AbortSignal,
+  waits = new LimitWaits(),
 ): Promise<readonly ListedRead[]> {
-  const asWritten = await readAll(bucket, keys);
+  const asWritten = await readWithinLimits(bucket, keys, signal, waits);
   const isPadded = ({ key, read }: ListedRead): boolean =>
     key !== key.trim() && read.ok && read.result.values.length === 0;
   const trimmed = asWritten.filter(isPadded).map(({ number, key }) => ({ number, key: key.trim() }));
-  const asMeant = await readAll(
+  const asMeant = await readWithinLimits(
     bucket,
     trimmed.filter(({ key }) => key !== ""),
+    signal,
+    waits,
   );
   const byLine = new Map(asMeant.map((listed) => [listed.number, listed]));
   return asWritten.flatMap((listed) => (isPadded(listed) ? (byLine.get(listed.number) ?? []) : listed));
+}
+
+/** Asks again for the keys that were refused at a limit. */
+async function readWithinLimits(
+  bucket: Pick<ValueBucket, "getMany">,
+  keys: readonly ListedKey[],
+  signal: AbortSignal | undefined,
+  waits: LimitWaits,
+): Promise<readonly ListedRead[]> {
+  const done: ListedRead[] = [];
+  for (let pending = keys; ; ) {
+    const heldUp: ListedKey[] = [];
+    let refusal: AtollError | undefined;
+    for (const listed of await readAll(bucket, pending))
+      if (!listed.read.ok && isOverLimit(listed.read.error)) {
+        refusal = listed.read.error;
+        heldUp.push(listed);
+      } else done.push(listed);
+    if (heldUp.length < pending.length) waits.succeeded();
+    if (refusal === undefined) return done.sort((a, b) => a.number - b.number);
+    if (!(await waits.mayRetry(refusal, signal))) throw refusal;
+    pending = heldUp;
+  }
 }
 
 async function readAll(

@@ -3,6 +3,7 @@ import { describe, expect, it, vi } from "vitest";
 import * as session from "../../../../src/cli/client-session.js";
 import { readListed } from "../../../../src/cli/data/export-command.js";
 import type { ValueBucket, ValueRead } from "../../../../src/cli/data/value-bucket.js";
+import { LimitWaits } from "../../../../src/client/backup.js";
 import { AtollError, type Key } from "../../../../src/client/index.js";
 import { FakeSession } from "../backup/fake-session.js";
 
@@ -63,6 +64,52 @@ describe("the keys of a list", () => {
       ],
     };
     await expect(listed(bucket, "a", "b")).rejects.toBe(error);
+  });
+});
+
+describe("the keys of a list at a limit of the user", () => {
+  const error = new AtollError({ code: "RESOURCE_EXHAUSTED", reason: "OVERLOADED", message: "too many" });
+  const keys = ["a", "b", "c", "d", "e"].map((key, at) => ({ number: at + 1, key }));
+
+  /** Serves the last keys of each request, and refuses the others. */
+  function limitedTo(served: number) {
+    return {
+      getMany: async (asked: readonly Key[]) =>
+        (await bucketOf("a", "b", "d", "e").getMany(asked)).map((read, at) =>
+          at < asked.length - served ? { key: read.key, ok: false as const, error } : read,
+        ),
+    };
+  }
+
+  /** Each pause takes 40 seconds of a clock of its own. */
+  function slowWaits(onPause = (): void => {}): LimitWaits {
+    let nowMs = 0;
+    const pause = async (): Promise<void> => {
+      nowMs += 40_000;
+      onPause();
+    };
+    return new LimitWaits({ nowMs: () => nowMs, pause });
+  }
+
+  it("are all read, in their order, as long as some get through", async () => {
+    const reads = await readListed(limitedTo(1), keys, undefined, slowWaits());
+    expect(reads.map(({ key, read }) => [key, read.ok && read.result.values])).toEqual([
+      ["a", ["value of a"]],
+      ["b", ["value of b"]],
+      ["c", []],
+      ["d", ["value of d"]],
+      ["e", ["value of e"]],
+    ]);
+  });
+
+  it("end the export when none gets through any more", async () => {
+    await expect(readListed(limitedTo(0), keys, undefined, slowWaits())).rejects.toBe(error);
+  });
+
+  it("are not waited for after an interruption", async () => {
+    const interrupted = new AbortController();
+    const waits = slowWaits(() => interrupted.abort());
+    await expect(readListed(limitedTo(1), keys, interrupted.signal, waits)).rejects.toBe(error);
   });
 });
 
