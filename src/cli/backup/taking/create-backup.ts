@@ -132,7 +132,8 @@ export async function createBackup(options: CreateOptions): Promise<Manifest> {
   return manifest;
 }
 
-function isRefusal(thrown: unknown): boolean {
+/** Whether the cluster does not take the credentials, or the user lacks a right. */
+export function isRefusal(thrown: unknown): boolean {
   return thrown instanceof AtollError && ["PERMISSION_DENIED", "UNAUTHENTICATED"].includes(thrown.code);
 }
 

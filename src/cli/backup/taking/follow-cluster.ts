@@ -38,7 +38,7 @@ import { ProgressLog } from "../format/progress-log.js";
 import { DamagedSegment } from "../format/segment-reading.js";
 import { isDiskFull } from "../long-run.js";
 import { ChainUpkeep } from "./chain-upkeep.js";
-import { type BackupBase, type CreateOptions, createBackup } from "./create-backup.js";
+import { type BackupBase, type CreateOptions, createBackup, isRefusal } from "./create-backup.js";
 import { type Chain, chainOf, checkSegmentLengths, linkOf, readChain } from "./followed-chain.js";
 
 /** Of increments, and of what they are merged to: a merge has some of each in memory. */
@@ -171,7 +171,14 @@ class Follower {
     const newest = generations.at(-1);
     const isBegun = newest !== undefined && !(await this.#hasFinishedWhole(newest));
     const generation = isBegun ? newest : this.#folder.newGeneration(new Date(), newest);
-    return chainOf(generation, await this.#take(generation, WHOLE, undefined));
+    try {
+      return chainOf(generation, await this.#take(generation, WHOLE, undefined));
+    } catch (thrown) {
+      // An empty generation would be taken for a backup that was interrupted.
+      if (isRefusal(thrown) && (await this.#folder.backup(generation, WHOLE).names()).length === 0)
+        await this.#folder.removeGeneration(generation);
+      throw thrown;
+    }
   }
 
   async #hasFinishedWhole(generation: string): Promise<boolean> {

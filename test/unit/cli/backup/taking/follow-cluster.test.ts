@@ -519,3 +519,21 @@ test("the follower names a region once that is not heard, and says when that is 
     "each region that was not heard has come back or was given up",
   ]);
 });
+
+test("a start that is refused leaves the folder empty, unless it has rows to go on from", async () => {
+  const folder = newFolder();
+  const changing = new Changing();
+  const refused = new AtollError({ code: "PERMISSION_DENIED", reason: "NOT_ALLOWED", message: "no right" });
+  const refuseAfter = async (messages: number): Promise<readonly string[]> => {
+    let left = messages;
+    changing.cluster.before = () => {
+      if (--left < 0) throw refused;
+    };
+    await expect(changing.follow(folder, () => true)).rejects.toBe(refused);
+    return readdirSync(folder);
+  };
+  expect(await refuseAfter(0)).toEqual([]);
+  const begun = await refuseAfter(12);
+  expect(begun).toHaveLength(1);
+  expect(await refuseAfter(0)).toEqual(begun);
+});
