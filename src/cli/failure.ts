@@ -35,6 +35,11 @@ export class CommandFailure extends Error {
     this.#init = init;
   }
 
+  /** What kind of failure it is, as in its document. */
+  get code(): string {
+    return this.#init.code;
+  }
+
   /** The same failure, with a last line of advice. */
   followedBy(line: string): CommandFailure {
     const { advice } = this.#init;

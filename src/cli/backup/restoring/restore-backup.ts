@@ -12,7 +12,7 @@ import type { OpenBackup } from "../format/manifest.js";
 import { ProgressLog, readEntries, readLog } from "../format/progress-log.js";
 import { DamagedSegment, rowBatches, SegmentCache } from "../format/segment-reading.js";
 import { bytesDone } from "../row-garbage.js";
-import { allOrFirstFailure } from "../taking/create-backup.js";
+import { allOrFirstFailure, isRefusal } from "../taking/create-backup.js";
 import {
   bytesOf,
   damageFailure,
@@ -117,9 +117,23 @@ export async function restoreBackup(options: RestoreOptions): Promise<RestoreOut
   const worker = async (): Promise<void> => {
     for (const each of queue) await run.restorePartition(each);
   };
-  await allOrFirstFailure(Array.from({ length: PARTITIONS_AT_ONCE }, worker), () => run.stop());
+  try {
+    await allOrFirstFailure(Array.from({ length: PARTITIONS_AT_ONCE }, worker), () => run.stop());
+  } catch (thrown) {
+    // The file would stand in the way of other restores, and the next run would not look whether the buckets are still empty.
+    if (isRefusal(thrown) && !isResumed && (await isStillEmpty(options))) await log.end();
+    throw thrown;
+  }
   await log.end();
   return run.outcome;
+}
+
+/** The log cannot tell, because a request that was refused may have been allowed in part. False if the cluster does not say. */
+function isStillEmpty(options: RestoreOptions): Promise<boolean> {
+  return firstKeysFound(options).then(
+    (holds) => holds === undefined,
+    () => false,
+  );
 }
 
 interface Run {

@@ -1,5 +1,6 @@
 /** `atoll restore`: puts a backup into a cluster. */
 
+import { existsSync } from "node:fs";
 import { access, constants, mkdtemp, realpath, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
@@ -128,10 +129,11 @@ async function restore(folder: string, options: RestoreFlags): Promise<void> {
   let [isDone, isWritten] = [false, false];
   let aftermath: string | undefined;
   let again = "run the same command again";
-  const beginWriting = (): void => {
+  const onWriting = (): void => {
     isWritten = true;
   };
   const onDeleting = (keys: "new" | "changed"): void => {
+    onWriting();
     aftermath = keys === "changed" ? EMPTIED : (aftermath ?? DELETED);
   };
   let outcome: InPlaceOutcome | RestoreOutcome;
@@ -162,7 +164,7 @@ async function restore(folder: string, options: RestoreFlags): Promise<void> {
       const shared = { chain, momentMs, selection, progress, timeoutMs: options.timeout, ...run };
       return await withBackupClient(options, async (client) => {
         if (options.inPlace === true)
-          return await confirmedInPlace({ client, onDeleting, ...shared }, moment, options, beginWriting);
+          return await confirmedInPlace({ client, onDeleting, onWriting, ...shared }, moment, options);
         await warnOfUnheard(options);
         return await restoreBackup({
           client,
@@ -176,7 +178,7 @@ async function restore(folder: string, options: RestoreFlags): Promise<void> {
           ...shared,
         });
       }).catch((thrown: unknown) => {
-        throw progressFailure(thrown, noted) ?? thrown;
+        throw progressFailure(thrown, noted) ?? withRightNeeded(thrown, options);
       });
     });
     isDone = true;
@@ -187,7 +189,7 @@ async function restore(folder: string, options: RestoreFlags): Promise<void> {
   } finally {
     // What was interrupted goes on from the same files. In place, it begins anew, and is not noted.
     const isBegun = isWritten || (await progress.files.size(progress.name)) !== undefined;
-    await reading?.end(isDone || !isBegun);
+    await reading?.end(isDone || !(isBegun || reading.wasThere));
     if (unpacked !== undefined) await rm(unpacked, { recursive: true, force: true });
   }
   // An output that cannot be written ends the process at once, so the files above are removed first.
@@ -216,6 +218,13 @@ function progressFailure(thrown: unknown, progressFile: string): CommandFailure 
         "Name another one with --progress FILE.",
       )
     : undefined;
+}
+
+/** A node names only the right for the request that it refuses, and a restore reads before it writes. */
+function withRightNeeded(thrown: unknown, { inPlace = false }: RestoreFlags): unknown {
+  return !inPlace && thrown instanceof CommandFailure && thrown.code === "PERMISSION_DENIED"
+    ? thrown.followedBy("A restore needs the right write, which includes read, on all keys that it restores.")
+    : thrown;
 }
 
 function tellOfNoKeys({ bucket, prefix }: RestoreFlags): void {
@@ -252,11 +261,17 @@ async function progressOfStdin(): Promise<string> {
   return isOurs ? "atoll" : join(tmpdir(), "atoll");
 }
 
+interface Reading {
+  /** Another restore has left the note, and may have to go on. */
+  readonly wasThere: boolean;
+  end(isDone: boolean): Promise<void>;
+}
+
 /**
  * Whoever keeps the backup current removes no file of it until this ends; after an interruption, for another day. Undefined: nobody
  * does.
  */
-async function noteReading(folder: string): Promise<{ end(isDone: boolean): Promise<void> } | undefined> {
+async function noteReading(folder: string): Promise<Reading | undefined> {
   if (folder === "-") return undefined;
   // The command that keeps it current looks beside the folder itself, and not beside a link to it.
   const path = await realpath(folder).catch(() => resolve(folder));
@@ -265,10 +280,12 @@ async function noteReading(folder: string): Promise<{ end(isDone: boolean): Prom
   if (!isFollowed) return undefined;
   const beside = new BackupFolder(dirname(path));
   const name = `${basename(path)}.reading.restore`;
+  const wasThere = existsSync(join(beside.path, name));
   // Where this program may write nothing, it reads a copy.
   await beside.write(name, []).catch(() => {});
   const use = setInterval(() => void beside.touch(name).catch(() => {}), READING_MS);
   return {
+    wasThere,
     end: async (isDone) => {
       clearInterval(use);
       if (isDone) await beside.remove(name).catch(() => {});
@@ -281,15 +298,12 @@ async function confirmedInPlace(
   terms: Omit<InPlaceOptions, "isDryRun"> & Pick<LongRun, "clearProgress">,
   moment: string,
   { dryRun = false, yes = false }: RestoreFlags,
-  beginWriting: () => void,
 ): Promise<InPlaceOutcome> {
-  if (!dryRun && yes) beginWriting();
   if (dryRun || yes) return await restoreInPlace({ ...terms, isDryRun: dryRun });
   const expected = await restoreInPlace({ ...terms, isDryRun: true });
   if (expected.restored + expected.deleted === 0) return expected;
   terms.clearProgress();
   await confirmTyped(questionText(expected, moment), "yes", terms.signal);
-  beginWriting();
   return await restoreInPlace({ ...terms, isDryRun: false });
 }
 

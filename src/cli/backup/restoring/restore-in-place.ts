@@ -68,6 +68,8 @@ export interface InPlaceOptions {
   readonly isDryRun: boolean;
   /** Is called whenever keys are about to be deleted: new ones for good, or changed ones in order to be written again. */
   readonly onDeleting?: (keys: "new" | "changed") => void;
+  /** Is called whenever rows are about to be written. */
+  readonly onWriting?: () => void;
   /** Default: 100,000. */
   readonly keysInMemory?: number;
   /** Of one partition. With more, its backups are read several times. Default: 200,000. */
@@ -373,7 +375,7 @@ class InPlace {
   }
 
   async #writeBefore(plan: PartitionPlan, keys: ReadonlyMap<string, KeyState>): Promise<void> {
-    const { client, onDeleting, selection, signal, timeoutMs } = this.#options;
+    const { client, onDeleting, onWriting, selection, signal, timeoutMs } = this.#options;
     // The failure of another partition must not come between the delete of a key and its rows.
     const patience = { timeoutMs, signal };
     const inTheWay = new Set([...keys].flatMap(([name, { now }]) => (now === 0n ? [] : name)));
@@ -397,6 +399,7 @@ class InPlace {
         onDeleting?.("changed");
         await client.deleteKeys(replaced, patience);
       }
+      onWriting?.();
       const { refused, written } = await client.restore(wanted, { ...patience, isRepeated: false });
       for (const refusal of refused)
         this.#refuse({ ...refusal, isEmptied: emptied.has(keyIdOf(refusal).toString("latin1")) });

@@ -1,5 +1,5 @@
 /** Which moment `atoll restore` chooses, what it says, and how it exits. */
-import { existsSync, symlinkSync } from "node:fs";
+import { existsSync, readdirSync, symlinkSync } from "node:fs";
 import { expect, test, vi } from "vitest";
 import { BackupFolder } from "../../../../../src/cli/backup/format/backup-files.js";
 import { BackupSeal } from "../../../../../src/cli/backup/format/backup-seal.js";
@@ -7,6 +7,7 @@ import { FollowedFolder, WHOLE } from "../../../../../src/cli/backup/format/foll
 import { openBackup } from "../../../../../src/cli/backup/format/manifest.js";
 import { followCluster } from "../../../../../src/cli/backup/taking/follow-cluster.js";
 import { mergeBackups } from "../../../../../src/cli/backup/taking/merge-backups.js";
+import { failureOf, withBackupClient } from "../../../../../src/cli/client-session.js";
 import { failed } from "../../../../../src/cli/failure.js";
 import { runProgram } from "../../../../../src/cli/program.js";
 import { AtollError } from "../../../../../src/client/index.js";
@@ -350,4 +351,58 @@ test("a restore removes its files before it prints its summary, which ends the p
   });
   expect(await runProgram(["restore", live])).toBe(0);
   expect(wasLeft).toEqual([false]);
+});
+
+const NO_RIGHT = new AtollError({ code: "PERMISSION_DENIED", reason: "NOT_ALLOWED", message: "no right" });
+
+/** A backup that is kept current, of a cluster whose only key has changed since. */
+async function changedSinceMoment(): Promise<FakeSession> {
+  const session = new FakeSession();
+  session.cluster.write(register("a", "1"));
+  await takeMoment(session.cluster, session.path("live"));
+  session.cluster.write(register("a", "2"));
+  return session;
+}
+
+test("a restore that is refused for lack of a right leaves no file, unless it has written rows", async () => {
+  const session = await changedSinceMoment();
+  const cluster = new FakeBackupCluster("new");
+  session.cluster = cluster;
+  cluster.before = () => {
+    throw NO_RIGHT;
+  };
+  expect((await session.run("restore", session.path("live"))).stderr).toContain("no right");
+  expect(readdirSync(session.path("."))).toEqual(["live"]);
+
+  // Each row of a request is allowed or refused by itself.
+  cluster.before = () => {
+    cluster.write(register("a", "1"));
+    throw NO_RIGHT;
+  };
+  await session.run("restore", session.path("live"));
+  expect(readdirSync(session.path("."))).toEqual(["live", "live.reading.restore", "live.restore"]);
+});
+
+test("a restore that may not even look into the buckets names the right that it needs", async () => {
+  const session = await changedSinceMoment();
+  const translated = failureOf(NO_RIGHT);
+  vi.mocked(withBackupClient).mockRejectedValue(translated);
+  const { code, stderr } = await session.run("restore", session.path("live"));
+  expect([code, stderr]).toEqual([1, expect.stringContaining("A restore needs the right write")]);
+  const inPlace = await session.run("restore", session.path("live"), "--in-place", "--yes");
+  expect(inPlace.stderr).not.toContain("the right write");
+});
+
+test("--in-place holds the follower up after a failure only if it, or an earlier run, has begun to write", async () => {
+  const session = await changedSinceMoment();
+  const isHeldAfter = async (refused: string): Promise<boolean> => {
+    session.cluster.before = (what) => {
+      if (what === refused) throw NO_RIGHT;
+    };
+    expect((await session.run("restore", session.path("live"), "--in-place", "--yes")).code).toBe(1);
+    return await new FollowedFolder(session.path("live")).isBeingRestored();
+  };
+  expect(await isHeldAfter("read")).toBe(false);
+  expect(await isHeldAfter("restore")).toBe(true);
+  expect(await isHeldAfter("read")).toBe(true);
 });
