@@ -7,6 +7,7 @@ import { connectivityState, type CallOptions as GrpcCallOptions } from "@grpc/gr
 import { AdminServiceClient, type admin, adminService } from "../../wire/index.js";
 import { firstPageError, PageStream } from "../calls/page-stream.js";
 import { arrivedBytes, channelOptions, channelSecurity, closeStub, RENEWED } from "../channels/channel.js";
+import { type OwnExpiry, ownExpiryOf } from "../channels/own-expiry.js";
 import { withAddress } from "../channels/transport-messages.js";
 import { AtollError } from "../errors/atoll-error.js";
 import { attemptFailure } from "../errors/attempt-failure.js";
@@ -78,6 +79,7 @@ type AdminStub = InstanceType<typeof AdminServiceClient>;
 export class PartitionReads {
   readonly #view: ClusterView;
   readonly #terms: ReadTerms;
+  readonly #ownExpiry: OwnExpiry;
   readonly #stubs = new Map<NodeHandle, AdminStub>();
   /** The nodes whose latest read has timed out. One whose disk hangs would otherwise cost a timeout for each of its partitions. */
   readonly #silent = new WeakSet<NodeHandle>();
@@ -87,6 +89,7 @@ export class PartitionReads {
   constructor(view: ClusterView, terms: ReadTerms) {
     this.#view = view;
     this.#terms = terms;
+    this.#ownExpiry = ownExpiryOf(terms.tls);
   }
 
   /** @throws AtollError when no replica could send the whole partition; and whatever the sink throws */
@@ -195,7 +198,7 @@ export class PartitionReads {
     try {
       const isIncrement = (request.since?.length ?? 0) > 0;
       const head = await next(Math.max(patience.timeoutMs, isIncrement ? FIRST_MESSAGE_MS_MIN : 0));
-      if (head instanceof AtollError) return withAddress(head, address);
+      if (head instanceof AtollError) return withAddress(head, address, this.#ownExpiry);
       await sink.begin(momentOf(head.frame));
       let rowsTotal = 0;
       for (let message = head; ; ) {
