@@ -119,11 +119,14 @@ export class SignIn {
         : this.#byAdminToken(token, credentials);
     if (list === undefined) return this.#withoutList();
     const [id = "", secret = ""] = token.slice(TOKEN_PREFIX.length).split(".");
-    if (endOfToken(id) <= Date.now()) return this.#refused(undefined, credentials);
+    const hasEnded = endOfToken(id) <= Date.now();
     const known = list.token(id);
     const user = known && list.userWithId(known.userId);
-    if (user === undefined || !isEqual(sha256(secret), known?.secretHash ?? ""))
-      return this.#notInList(this.#refused(undefined, credentials));
+    if (user === undefined || !isEqual(sha256(secret), known?.secretHash ?? "")) {
+      const refusal = this.#refused(undefined, credentials);
+      return hasEnded ? refusal : this.#notInList(refusal);
+    }
+    if (hasEnded) return this.#tokenRefused(user.name, credentials, "it has expired");
     return this.#signedIn(user, { kind: "token", id });
   }
 

@@ -88,6 +88,17 @@ describe("a server where everybody has to sign in", () => {
     );
   });
 
+  it("tells the holder of a token that it has expired, and nobody who lacks its secret", async () => {
+    await administrator().addUser("tom", undefined);
+    const { endsAt, token } = await administrator().createToken("tom", { days: 1 });
+    const now = vi.spyOn(Date, "now").mockReturnValue(endsAt.getTime());
+    onTestFinished(() => now.mockRestore());
+    await expect(accessOf({ token }).caller()).rejects.toThrow(
+      "the token is refused, because it has expired",
+    );
+    await expect(accessOf({ token: `${token}0` }).caller()).rejects.toThrow("is wrong, or no longer valid");
+  });
+
   it("says that it has no settings for a JWT", async () => {
     await expect(accessOf({ token: "header.claims.signature" }).users()).rejects.toThrow(
       'this node has no settings "jwt"',
