@@ -780,4 +780,64 @@ export const CALLING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "listed-keys-fail-at-a-limit",
+    rule: "backups",
+    why: "an export waits at the limit of its user",
+    edits: [
+      {
+        file: "src/cli/data/export-command.ts",
+        find: "isOverLimit(listed.read.error)",
+        replace: "isOverLimit(listed.read.error) && pending.length === 0",
+      },
+    ],
+  },
+  {
+    name: "refused-follower-leaves-a-generation",
+    rule: "backups",
+    why: "a refused backup does not look like an interrupted one",
+    edits: [
+      {
+        file: "src/cli/backup/taking/follow-cluster.ts",
+        find: "if (isRefusal(thrown) &&",
+        replace: "if (!isRefusal(thrown) &&",
+      },
+    ],
+  },
+  {
+    name: "refused-restore-leaves-its-file",
+    rule: "backups",
+    why: "a restore that has written nothing blocks no other",
+    edits: [
+      {
+        file: "src/cli/backup/restoring/restore-backup.ts",
+        find: "isRefusal(thrown) && !isResumed",
+        replace: "isRefusal(thrown) && isResumed",
+      },
+    ],
+  },
+  {
+    name: "backup-hides-an-expired-certificate",
+    rule: "backups",
+    why: "an error names its cause",
+    edits: [
+      {
+        file: "src/client/admin/partition-reads.ts",
+        find: "ownExpiryOf(terms.tls)",
+        replace: "ownExpiryOf(undefined)",
+      },
+    ],
+  },
+  {
+    name: "expired-token-signs-in",
+    rule: "users",
+    why: "a token ends at its time, also while it is still in the list",
+    edits: [
+      {
+        file: "src/server/access/sign-in.ts",
+        find: 'if (hasEnded) return this.#tokenRefused(user.name, credentials, "it has expired");',
+        replace: "",
+      },
+    ],
+  },
 ];
