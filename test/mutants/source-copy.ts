@@ -58,10 +58,10 @@ export class SourceCopy {
 
   /**
    * Joins a test and the present sources into one file, so that vitest need not compile hundreds. Returns its path in the copy. A test that
-   * replaces a module, or imports a whole one to spy on its exports, stays as it is, because only vitest can do that.
+   * replaces a module, or spies on the exports of one, stays as it is, because only vitest can do that. `FakeSession` is such a spy.
    */
   async buildTest(file: string): Promise<string> {
-    if (/vi\.mock\(|^import \* as \w+ from "\./m.test(this.read(file))) return file;
+    if (/vi\.mock\(|FakeSession|^import \* as \w+ from "\./m.test(this.read(file))) return file;
     const joined = file.replace(/\.ts$/, ".joined.mjs");
     const paths = { entryPoints: [join(this.folder, file)], outfile: join(this.folder, joined) };
     await build({ ...JOINED, ...paths, plugins: [KEEP_PLACES] });
