@@ -19,6 +19,8 @@ import { type Receiver, roomText } from "./layout-text.js";
 export interface RemovalOptions extends EndpointOptions {
   readonly lost?: boolean;
   readonly yes?: boolean;
+  /** The names are those of regions, and not of nodes or hosts. */
+  readonly areRegions?: boolean;
 }
 
 const KEEP_DISKS =
@@ -30,6 +32,9 @@ const NO_COPY =
 const NO_ROOM =
   "The copying does not wait for room, and a node whose disk runs full serves none of its partitions. " +
   "A removal cannot be undone: make room first, or replace the dead node.";
+const STILL_RUNNING =
+  "A node that runs is only cut off from the one that was asked. Its removal ends it, and the cluster loses the writes that only " +
+  "removed nodes have. Mend the network instead, or stop it for good first.";
 const WEAK_QUORUM =
   'warning: until "atoll admin status" says SAFE, reads and conditions at QUORUM may miss the last writes at that level. ' +
   "Use ALL meanwhile where that matters.";
@@ -47,14 +52,19 @@ const NO_WAY_BACK =
 export async function removeDead<Result>(
   admin: AdminClient,
   names: string,
-  { lost, timeout: timeoutMs, yes }: RemovalOptions,
+  { areRegions, lost, timeout: timeoutMs, yes }: RemovalOptions,
   remove: (layout: LayoutReport | undefined) => Promise<Result>,
 ): Promise<Result> {
   const describe = (): Promise<LayoutReport | undefined> =>
     admin.layout.describe({ timeoutMs }).catch(withoutReport);
   const [status, before] = await Promise.all([admin.cluster({ timeoutMs }).catch(asRefusal), describe()]);
-  for (const warning of [warningOfCopies(status), warningOfRoom(status, before, names)])
-    if (warning !== undefined) process.stderr.write(`${warning}\n`);
+  const named = before === undefined ? [] : membersNamed(before, names.split(" "), areRegions === true);
+  const warnings = [
+    warningOfRunning(status, named),
+    warningOfCopies(status),
+    warningOfRoom(status, before, names),
+  ];
+  for (const warning of warnings) if (warning !== undefined) process.stderr.write(`${warning}\n`);
   if (lost === true) {
     process.stderr.write(`${WEAK_QUORUM}\n`);
     const own = await admin.status({ timeoutMs }).catch(asRefusal);
@@ -78,6 +88,24 @@ export async function removeDead<Result>(
 export function failUnconfirmedFirst({ yes }: RemovalOptions, error: unknown): never {
   if (yes !== true) requireTerminal();
   throw error;
+}
+
+function membersNamed(layout: LayoutReport, names: readonly string[], areRegions: boolean): LayoutMember[] {
+  if (areRegions) return layout.members.filter(({ region }) => names.includes(region));
+  const nodeIds = nodesNamed(layout, names);
+  return layout.members.filter(({ nodeId }) => nodeIds.includes(nodeId));
+}
+
+/** The node that is asked refuses to remove a member that it hears itself. It does not go by what the others hear. */
+function warningOfRunning(
+  status: ClusterStatus | AtollError,
+  named: readonly LayoutMember[],
+): string | undefined {
+  if (status instanceof AtollError) return undefined;
+  const heard = new Set(status.members.filter(({ isAlive }) => isAlive).map(({ nodeId }) => nodeId));
+  const running = named.filter(({ isAlive, nodeId }) => !isAlive && heard.has(nodeId));
+  if (running.length === 0) return undefined;
+  return `warning: other members still hear ${running.map(({ nodeId }) => nodeId).join(", ")}. ${STILL_RUNNING}`;
 }
 
 /** The result is undefined if the nodes that are left have every partition, or if the node is of a version that cannot tell. */

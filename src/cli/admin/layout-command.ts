@@ -304,7 +304,7 @@ async function giveUp(regions: readonly string[], options: RemovalOptions): Prom
     async (admin) => {
       const layout = await describe(admin, options);
       const nodes = regions.flatMap((region) => nodesIn(layout, region));
-      return await removeDead(admin, names, options, () =>
+      return await removeDead(admin, names, { ...options, areRegions: true }, () =>
         admin.layout.giveUp(nodes, { timeoutMs: options.timeout }),
       );
     },

@@ -165,3 +165,45 @@ it("expects second copies on the hosts that are left if each has all partitions"
     "removed",
   ]);
 });
+
+/** How the two nodes of the region us are. */
+interface Lost {
+  readonly partitions?: number;
+  readonly isHeardByOthers?: boolean;
+  readonly isHeardHere?: boolean;
+}
+
+/** Resolves with all that was said before the removal. */
+async function saidBefore(names: string, options: object, us: Lost): Promise<string> {
+  const said = vi.spyOn(process.stderr, "write").mockReturnValue(true);
+  onTestFinished(() => said.mockRestore());
+  const membersWith = (isAlive = false) => [
+    { nodeId: "eu-1", region: "eu", partitions: 8, isAlive: true },
+    ...["us-1", "us-2"].map((nodeId) => ({ nodeId, region: "us", partitions: us.partitions ?? 8, isAlive })),
+  ];
+  const admin = {
+    cluster: async () => ({ risks: [], members: membersWith(us.isHeardByOthers) }),
+    layout: { describe: async () => ({ ...STILL, members: membersWith(us.isHeardHere) }) },
+    status: async () => ({ isUpgradeOpen: false }),
+  } as unknown as AdminClient;
+  return await removeDead(admin, names, { ...options, yes: true, timeout: 1_000 }, async () =>
+    said.mock.calls.join(""),
+  );
+}
+
+it.each([
+  ["us-2", {}, "us-2"],
+  ["us-1 us-2", { lost: true }, "us-1, us-2"],
+  ["us", { lost: true, areRegions: true }, "us-1, us-2"],
+])("warns first if other members still hear %s", async (names, options, running) => {
+  expect(await saidBefore(names, options, { isHeardByOthers: true })).toMatch(
+    new RegExp(`^warning: other members still hear ${running}\\. `),
+  );
+});
+
+it.each([{}, { isHeardByOthers: true, isHeardHere: true }])(
+  "does not blame the network if all members agree on who is alive: %j",
+  async (us) => {
+    expect(await saidBefore("us-2", {}, us)).toBe("");
+  },
+);
