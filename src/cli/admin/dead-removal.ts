@@ -66,7 +66,8 @@ export async function removeDead<Result>(
   ];
   for (const warning of warnings) if (warning !== undefined) process.stderr.write(`${warning}\n`);
   if (lost === true) {
-    process.stderr.write(`${WEAK_QUORUM}\n`);
+    const holdNoData = named.length > 0 && named.every(({ partitions }) => partitions === 0);
+    if (!holdNoData) process.stderr.write(`${WEAK_QUORUM}\n`);
     const own = await admin.status({ timeoutMs }).catch(asRefusal);
     if (!(own instanceof AtollError) && own.isUpgradeOpen) process.stderr.write(`${NO_WAY_BACK}\n`);
   }

@@ -207,3 +207,12 @@ it.each([{}, { isHeardByOthers: true, isHeardHere: true }])(
     expect(await saidBefore("us-2", {}, us)).toBe("");
   },
 );
+
+it.each([
+  ["us-1 us-2", false],
+  ["us", true],
+])("warns of weak quorums only if %s holds data", async (names, areRegions) => {
+  const options = { lost: true, areRegions };
+  expect(await saidBefore(names, options, { partitions: 0 })).toBe("");
+  expect(await saidBefore(names, options, { partitions: 1 })).toContain("QUORUM may miss");
+});
