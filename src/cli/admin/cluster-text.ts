@@ -38,7 +38,13 @@ export function clusterText(
     verdict,
     ...risks.slice(1).map((risk) => `         ${risk}`),
     ...(isSafe
-      ? [...untoldLines(members), ...emptyLines(cluster), ...spareLines(regions), ...hostLines(regions)]
+      ? [
+          ...majorityLines(members),
+          ...untoldLines(members),
+          ...emptyLines(cluster),
+          ...spareLines(regions),
+          ...hostLines(regions),
+        ]
       : []),
     "",
     ...tableLines(
@@ -47,6 +53,15 @@ export function clusterText(
     ),
     ...upkeepLines(members),
   ].join("\n");
+}
+
+/** Members without data are no risk to it, but they count for the majority that each change of the layout needs. */
+function majorityLines(members: readonly MemberStatus[]): string[] {
+  const away = members.filter(({ isAlive }) => !isAlive).map(({ nodeId }) => nodeId);
+  if (away.length === 0 || 2 * away.length < members.length) return [];
+  return [
+    `      no new node can join and the layout cannot change while ${away.length} of ${members.length} members are away; bring them back, or if they are gone for good, run "atoll admin remove-member ${away.join(" ")} --lost"`,
+  ];
 }
 
 /** A node that is alive and has no report counts as well, even if it is being filled or hears few others. */

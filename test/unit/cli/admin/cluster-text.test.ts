@@ -157,3 +157,19 @@ it("does not count a region that has got only some of the partitions so far", ()
     /^SAFE: 3 nodes in 1 region\n +us is not counted while it is added or removed/,
   );
 });
+
+it.each([
+  [2, false],
+  [3, true],
+  [4, true],
+])("says of a safe cluster of three whether %i members that are away block changes", (count, isSaid) => {
+  const away = Array.from({ length: count }, (_, at) => `eu-${at + 4}`);
+  const members = [
+    ...["eu-1", "eu-2", "eu-3"].map((nodeId) => member(nodeId)),
+    ...away.map((nodeId) => member(nodeId, { isAlive: false, partitionsHeld: 0 })),
+  ];
+  const [verdict, remark = ""] = clusterText({ ...cluster([], region("eu", 3)), members }).split("\n");
+  expect(verdict).toBe("SAFE: 3 nodes in 1 region");
+  expect(remark.includes(`the layout cannot change while ${count} of ${count + 3} members`)).toBe(isSaid);
+  expect(remark.includes(`remove-member ${away.join(" ")} --lost`)).toBe(isSaid);
+});
