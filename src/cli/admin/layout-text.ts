@@ -312,18 +312,22 @@ function timeText({ estimatedMs, members }: LayoutPlan): string {
   return `${idle}; under load, copies give way to clients and can take ten times as long or more`;
 }
 
-/** `remove-member` refuses the last member of a region. */
+/** `remove-member` refuses the last member of a region. Without a majority, all that are gone have to be given up at once. */
 function ifDead(members: LayoutReport["members"], away: readonly string[]): string {
   const alive = new Set(members.filter(({ isAlive }) => isAlive).map(({ region }) => region));
+  const unheard = members.filter(({ isAlive }) => !isAlive);
+  if (2 * unheard.length > members.length) {
+    const command = unheard.some(({ region }) => alive.has(region))
+      ? `remove-member ${unheard.map(({ nodeId }) => nodeId).join(" ")}`
+      : `layout remove-region ${[...new Set(unheard.map(({ region }) => region))].join(" ")}`;
+    return `this node hears no majority, so ask another one, or start them again; if all are gone for good: atoll admin ${command} --lost`;
+  }
   const lost = members.find(({ nodeId, region }) => away.includes(nodeId) && !alive.has(region));
-  const unheard = members.filter(({ isAlive }) => !isAlive).map(({ nodeId }) => nodeId);
-  const isMinority = 2 * unheard.length > members.length;
-  const nodes = isMinority ? `${unheard.join(" ")} --lost` : nameToRemove(members, away);
   const command =
-    lost === undefined ? `remove-member ${nodes}` : `layout remove-region ${lost.region} --lost`;
-  return isMinority
-    ? `this node hears no majority, so ask another one, or start them again; if all are gone for good: atoll admin ${command}`
-    : `start it again, or read its log, which may tell of a full disk; if it is gone for good: atoll admin ${command}`;
+    lost === undefined
+      ? `remove-member ${nameToRemove(members, away)}`
+      : `layout remove-region ${lost.region} --lost`;
+  return `start it again, mend the network if it runs, or read its log, which may tell of a full disk; if it is gone for good: atoll admin ${command}`;
 }
 
 /** A dead host is removed as a whole. The partitions of a single core might go to its other cores, which are dead, too. */

@@ -276,6 +276,23 @@ it("warns before it names a region to give up, if this node may be the one that 
   expect(line).toMatch(/hears no majority.*remove-region us --lost/);
 });
 
+it.each([
+  [["us", "ap"], "layout remove-region us ap --lost"],
+  [["eu", "us"], "remove-member eu-2 eu-3 --lost"],
+])("names all that are gone in one command if the node hears no majority: %j", (regions, command) => {
+  const { members = [], ...rest } = oneOfThreeLeaves(false);
+  const apart = members.map((member, at) =>
+    at === 0 ? member : { ...member, region: regions[at - 1] ?? "", isAlive: false },
+  );
+  const line = linesOf({ ...rest, members: apart }).find((each) => each.startsWith("cannot leave"));
+  expect(line).toContain(`if all are gone for good: atoll admin ${command}`);
+});
+
+it("says that a member which is away may only be cut off", () => {
+  const line = linesOf(oneOfThreeLeaves(false)).find((each) => each.startsWith("cannot leave"));
+  expect(line).toMatch(/mend the network if it runs.*gone for good/);
+});
+
 /** Three nodes in `eu` and `others` nodes in `us`, with three copies, and a plan that leaves data on the nodes that are named. */
 function shrunk(others: number, staying: readonly string[], replicasPerRegion = 3): typeof LAYOUT {
   const names = ["eu-1", "eu-2", "eu-3", "us-1", "us-2", "us-3"].slice(0, 3 + others);
