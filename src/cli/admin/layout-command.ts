@@ -227,12 +227,39 @@ function nodesIn({ members }: LayoutReport, region: string): string[] {
 
 async function show(options: ShowOptions): Promise<void> {
   const layout = await withAnyAdmin(options, (admin) => describe(admin, options));
+  if (!hearsEnough(layout)) process.stderr.write(`warning: ${cutOffText(layout)}\n`);
   if (options.json === true) printDocument(layout);
   else process.stdout.write(`${layoutText(layout, options.all)}\n`);
 }
 
 function describe(admin: AdminClient, { timeout }: EndpointOptions): Promise<LayoutReport> {
   return admin.layout.describe({ timeoutMs: timeout });
+}
+
+function cutOffText({ members }: LayoutReport): string {
+  const heard = members.filter(({ isAlive }) => isAlive).length;
+  return `this node hears only ${heard} of ${members.length} members, itself included, so it may have missed changes of the layout. If it is cut off, name a node of the larger side with --endpoint.`;
+}
+
+/** A node refuses a change by the layout that it has. One that is cut off may thus deny a plan or a move that the others have. */
+async function withChangingAdmin<Result>(
+  options: EndpointOptions,
+  work: (admin: AdminClient) => Promise<Result>,
+): Promise<Result> {
+  let refusedUnder: LayoutReport | undefined;
+  try {
+    return await withAnyAdmin(options, (admin) =>
+      work(admin).catch(async (error: unknown) => {
+        if (error instanceof AtollError && error.code === "FAILED_PRECONDITION")
+          refusedUnder = await describe(admin, options).catch(() => undefined);
+        throw error;
+      }),
+    );
+  } catch (error) {
+    if (refusedUnder === undefined || hearsEnough(refusedUnder) || !(error instanceof CommandFailure))
+      throw error;
+    throw error.followedBy(`Note that ${cutOffText(refusedUnder)}`);
+  }
 }
 
 /** A node that is cut off may have missed the beginning of a change, so its word that nothing moves does not count. */
@@ -254,7 +281,7 @@ async function informedLook(admin: AdminClient, options: EndpointOptions): Promi
 
 /** Adds to the plan, and shows it. Only the cluster can tell whether a plan moves anything, so an empty one is taken back afterwards. */
 async function plan(options: EndpointOptions, editOf: (layout: LayoutReport) => LayoutEdit): Promise<void> {
-  const layout = await withAnyAdmin(options, async (admin) => {
+  const layout = await withChangingAdmin(options, async (admin) => {
     const before = await describe(admin, options);
     const edit = editOf(before);
     checkNames(before, edit);
@@ -347,7 +374,7 @@ async function change(
   said: string,
   advice?: string,
 ): Promise<void> {
-  const { layoutVersion } = await withAnyAdmin(options, act);
+  const { layoutVersion } = await withChangingAdmin(options, act);
   if (options.json === true) printDocument({ layoutVersion });
   else
     process.stdout.write(`${said}, by layout ${layoutVersion}${advice === undefined ? "" : `. ${advice}`}\n`);
@@ -388,7 +415,7 @@ async function follow(
 ): Promise<void> {
   const bar = ProgressBar.onStderr("partitions");
   try {
-    const { farewell, layout } = await withAnyAdmin(options, async (admin): Promise<LastLook> => {
+    const { farewell, layout } = await withChangingAdmin(options, async (admin): Promise<LastLook> => {
       const asked = await askedNode(admin, options);
       const begun = await begin(admin);
       const signals = tellOnSignals(() => {

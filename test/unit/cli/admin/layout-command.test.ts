@@ -412,3 +412,30 @@ it("an aborted change is no success, also if it was to change no capacity", asyn
     message: expect.stringContaining("n4 has 6 partitions, not 0"),
   });
 });
+
+describe("a node that hears fewer than half of the members", () => {
+  it.each(["abort", "revert", "apply", "replicas 2"])(
+    "is not taken at its word if it refuses %s",
+    async (line) => {
+      const refusalAt = async (layout: Layout) =>
+        await layoutCommand()
+          .parseAsync([...line.split(" "), "--endpoint", await nodeThatHasHeard(layout, new Map())], {
+            from: "user",
+          })
+          .catch((error: unknown) => error);
+      expect(await refusalAt(FOUR)).toMatchObject({
+        exitCode: 1,
+        text: expect.stringMatching(/:\d+: the node was asked.*hears only 1 of 4 members.*--endpoint/s),
+      });
+      expect(await refusalAt(TWO)).toMatchObject({
+        exitCode: 1,
+        text: expect.not.stringContaining("hears only"),
+      });
+    },
+  );
+
+  it("is not taken at its word that nothing moves", async () => {
+    expect((await run(FOUR, "plan")).stderr).toMatch(/^warning: .* hears only 1 of 4 members/);
+    expect((await run(TWO, "plan")).stderr).toBe("");
+  });
+});
