@@ -229,6 +229,9 @@ function moreCopies(
   return `Run ${[...steps, "apply"].map((step) => `"atoll admin layout ${step}"`).join(", then ")}`;
 }
 
+/** No other cause is left if all nodes of a region vote. */
+const NEEDS_OTHER_REGIONS = "while the region is added or removed, they need other regions";
+
 function quorumRisks(
   copies: RegionCopies,
   { members }: Layout,
@@ -257,7 +260,7 @@ function quorumRisks(
       {
         kind: "RISK_KIND_NO_QUORUM",
         region,
-        message: `${region}: ${partitionsWithoutQuorum} of ${partitions} partitions take no writes at LOCAL_QUORUM; ${names}`,
+        message: `${region}: ${partitionsWithoutQuorum} of ${partitions} partitions take no writes at LOCAL_QUORUM; ${names || NEEDS_OTHER_REGIONS}`,
       },
     ];
   if (partitionsWithoutSpare > 0)

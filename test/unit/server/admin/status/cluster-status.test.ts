@@ -232,6 +232,17 @@ describe("the state of a cluster", () => {
     expect(kindsOf(statusOf(elsewhere, ["us-1"]))).toEqual([]);
   });
 
+  it("says why a region that is being added takes no writes although all its nodes are there", () => {
+    const place = { region: "us", zone: "z", host: "h", nodeId: "us-1" };
+    const at = { clientAddress: "h:1", peerAddress: "h:2", adminAddress: "h:3" };
+    const joined = withMember(layoutOf({ eu: 2 }), { ...place, ...at }, undefined);
+    const copying = applyChange(stageChange(joined, { capacities: new Map([["us-1", 1]]) }));
+    const { risks } = statusOf(advanceMoves(copying, () => true) ?? copying, ["eu-1", "eu-2"]);
+    expect(risks.find(({ region }) => region === "us")?.message).toMatch(
+      /take no writes at LOCAL_QUORUM; while the region is added or removed, they need other regions$/,
+    );
+  });
+
   it("says that a node cannot leave while it keeps sloppy writes for one that is away", () => {
     const leaving = { ...layoutOf({ eu: 5 }), leaving: [5] };
     const stalled = (away: string[], keeper: string) =>
