@@ -840,4 +840,40 @@ export const CALLING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "running-region-removed-in-silence",
+    rule: "calls",
+    why: "an operator learns that a node runs before it is given up",
+    edits: [
+      {
+        file: "src/cli/admin/dead-removal.ts",
+        find: "!isAlive && heard.has(nodeId)",
+        replace: "isAlive && heard.has(nodeId)",
+      },
+    ],
+  },
+  {
+    name: "safe-hides-a-lost-majority",
+    rule: "calls",
+    why: "the status says when the layout cannot change",
+    edits: [
+      {
+        file: "src/cli/admin/cluster-text.ts",
+        find: "2 * away.length < members.length",
+        replace: "away.length < members.length",
+      },
+    ],
+  },
+  {
+    name: "cut-off-node-taken-at-its-word",
+    rule: "calls",
+    why: "a node that is cut off may have missed changes of the layout",
+    edits: [
+      {
+        file: "src/cli/admin/layout-command.ts",
+        find: "|| hearsEnough(refusedUnder) ||",
+        replace: "|| !hearsEnough(refusedUnder) ||",
+      },
+    ],
+  },
 ];
