@@ -196,6 +196,6 @@ function delayText({ delays, region }: RegionStatus): string {
     (one, other) => Math.max(other.silentMs, other.delayMs) - Math.max(one.silentMs, one.delayMs),
   );
   if (worst === undefined) return "-";
-  if (worst.silentMs > worst.delayMs) return `nothing from ${worst.region} for ${duration(worst.silentMs)}`;
+  if (worst.silentMs > worst.delayMs) return `${worst.region} not heard for ${duration(worst.silentMs)}`;
   return worst.delayMs === 0 ? "-" : `up to ${duration(worst.delayMs)} late, from ${worst.region}`;
 }

@@ -15,7 +15,7 @@ import { authorityWarning } from "../../config/certificate-faults.js";
 import { awaitedIds } from "./awaited-members.js";
 import { backlogRisks, survivorRisks } from "./catch-up-risks.js";
 import { healingRisks, lossRisks } from "./damage-risks.js";
-import { flapRisks, linkRisks, silenceRisks, trustRisks } from "./link-risks.js";
+import { cutMoveRisks, flapRisks, hearsRegion, linkRisks, silenceRisks, trustRisks } from "./link-risks.js";
 import type { MemberReport } from "./member-report.js";
 import type { ClusterParts, Risk } from "./risk.js";
 import { signInRisks } from "./sign-in-risks.js";
@@ -75,6 +75,7 @@ export function clusterStateOf(parts: ClusterParts): ClusterState {
       ...linkRisks(parts),
       ...silenceRisks(parts),
       ...moveRisks(view, parts),
+      ...cutMoveRisks(view, parts),
     ],
     regions: copies.map((each) => ({
       ...each,
@@ -419,11 +420,20 @@ function delayRisks(regions: readonly string[], parts: ClusterParts): Risk[] {
     delaysInto(region, parts).flatMap((delay): Risk[] => {
       const seconds = Math.round(Math.max(delay.delayMs - clocksOffMs, delay.silentMs) / SECOND_MS);
       if (seconds * SECOND_MS <= DELAY_MS_MAX || !regions.includes(delay.region)) return [];
+      const isBridge = (third: string): boolean =>
+        [region, delay.region].every((end) => third !== end && hearsRegion(third, end, parts));
       const message =
         delay.silentMs > DELAY_MS_MAX
-          ? `${region}: nothing has come from ${delay.region} for ${seconds} s`
+          ? `${region}: ${silenceText(delay.region, seconds, regions.filter(isBridge))}`
           : `${region}: writes of ${delay.region} arrive up to ${seconds} s late`;
       return [{ kind: "RISK_KIND_LAG", region, message }];
     }),
   );
+}
+
+/** @param bridges regions that hold data and hear both sides, so that catch-ups bring the writes from there */
+function silenceText(silent: string, seconds: number, bridges: readonly string[]): string {
+  return bridges.length === 0
+    ? `nothing has come from ${silent} for ${seconds} s`
+    : `no node has heard ${silent} for ${seconds} s, so its writes come late, by way of ${bridges.join(", ")}`;
 }

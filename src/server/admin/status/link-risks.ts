@@ -2,6 +2,7 @@
  * The risks that lie between two members. Both may be alive and well, so that neither tells of anything wrong. But they do not count for
  * each other's quorums, and requests fail once a third member stops. A member that has a link and does not answer is such a risk, too.
  */
+import type { LayoutView } from "../../../topology/index.js";
 import type { MemberReport } from "./member-report.js";
 import type { ClusterParts, Risk } from "./risk.js";
 
@@ -32,17 +33,57 @@ function lacksAuthority(judge: MemberReport | undefined, shown: MemberReport | u
 }
 
 /** Two members have no link if neither hears the other. It is enough that one of them tells so. */
-export function linkRisks({ alive, layout, reports }: ClusterParts): Risk[] {
-  const ids = layout.members.map(({ nodeId }) => nodeId).filter((nodeId) => alive.has(nodeId));
+function lacksLinkBy(reports: ClusterParts["reports"]): (one: string, other: string) => boolean {
   const heard = new Map([...reports].map(([nodeId, report]) => [nodeId, new Set(report.hears)]));
   const hears = (one: string, other: string): boolean | undefined => heard.get(one)?.has(other);
-  const pairs = pairsOf(ids, (one, other) => {
+  return (one, other) => {
     const told = [hears(one, other), hears(other, one)];
     return told.includes(false) && !told.includes(true);
-  });
+  };
+}
+
+export function linkRisks({ alive, layout, reports }: ClusterParts): Risk[] {
+  const ids = layout.members.map(({ nodeId }) => nodeId).filter((nodeId) => alive.has(nodeId));
+  const pairs = pairsOf(ids, lacksLinkBy(reports));
   if (pairs.length === 0) return [];
   const message = `no link between ${someOf(pairs)}, though these nodes run: restart no other node now; "atoll admin status" at one of them says why`;
   return [{ kind: "RISK_KIND_NO_LINK", message }];
+}
+
+/** In each step of a move, some replicas have to hear present ones of every region. No third region can pass that on. */
+export function cutMoveRisks(view: LayoutView, parts: ClusterParts): Risk[] {
+  const { members, moves = [], replicaSets } = view.layout;
+  const lacksLink = lacksLinkBy(parts.reports);
+  const isIn = (region: string) => (member: number) => view.memberByNumber(member)?.region === region;
+  const needs = (one: string, other: string): boolean =>
+    moves.some(({ partition, replicas, step }) => {
+      const present = replicaSets[partition] ?? [];
+      const listening = step === "leave" ? replicas.filter((member) => !present.includes(member)) : replicas;
+      return listening.some(isIn(one)) && present.some(isIn(other));
+    });
+  const running = members.filter(({ nodeId }) => parts.alive.has(nodeId));
+  const pairs = pairsOf([...new Set(running.map(({ region }) => region))], (one, other) => {
+    const there = aliveIn(other, parts);
+    const isCut = aliveIn(one, parts).every((nodeId) => there.every((peer) => lacksLink(nodeId, peer)));
+    return isCut && (needs(one, other) || needs(other, one));
+  });
+  if (pairs.length === 0) return [];
+  const message = `a change of the layout stands still, because there is no link between ${someOf(pairs)}: mend the network`;
+  return [{ kind: "RISK_KIND_MOVE_STALLED", message }];
+}
+
+/** Whether some node of the one region tells that it hears a node of the other. */
+export function hearsRegion(one: string, other: string, parts: ClusterParts): boolean {
+  const there = aliveIn(other, parts);
+  return aliveIn(one, parts).some((nodeId) =>
+    parts.reports.get(nodeId)?.hears.some((peer) => there.includes(peer)),
+  );
+}
+
+function aliveIn(region: string, { alive, layout }: ClusterParts): string[] {
+  return layout.members.flatMap((member) =>
+    member.region === region && alive.has(member.nodeId) ? [member.nodeId] : [],
+  );
 }
 
 /** Each new link makes the peer count as alive for some seconds, and writes that never arrive are in no figure of lag. */

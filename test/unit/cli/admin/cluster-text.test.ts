@@ -66,6 +66,11 @@ it("says nothing of hints and audits where no node has another one", () => {
   expect(upkeepOf(member("eu-1", { version: "" }), member("eu-2", { version: "" }))).toEqual([]);
 });
 
+it("does not claim that no writes come from a region that is not heard, because a third one may bring them", () => {
+  const eu = { ...region("eu", 3), delays: [{ region: "us", delayMs: 0, silentMs: 39_400 }] };
+  expect(clusterText(cluster([], eu, region("us", 3)))).toContain("us not heard for 39.4 s");
+});
+
 it("says first that the node reaches no other region", () => {
   const [first, second] = clusterText(cluster([ONE_COPY], region("eu", 1), region("us", 0))).split("\n");
   expect(first).toMatch(/^AT RISK: this node reaches no other region: it may be cut off\. Look from another/);

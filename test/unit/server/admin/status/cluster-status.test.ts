@@ -520,6 +520,33 @@ describe("the state of a cluster", () => {
   });
 });
 
+describe("two regions without a link, which both reach a third one", () => {
+  const place = { region: "eu", zone: "z", host: "h", nodeId: "eu-2" };
+  const at = { clientAddress: "h:1", peerAddress: "h:2", adminAddress: "h:3" };
+  const joined = withMember(layoutOf({ eu: 1, us: 1, ap: 1 }), { ...place, ...at }, undefined);
+  const copying = applyChange(stageChange(joined, { capacities: new Map([["eu-2", 1]]) }));
+  const inEu = { hears: ["eu-1", "eu-2", "ap-1"], delays: [{ region: "us", delayMs: 0, silentMs: 90_000 }] };
+  const cut = { "eu-1": inEu, "eu-2": inEu, "us-1": { hears: ["ap-1"] } };
+  const told = (kind: string, ...status: Parameters<typeof statusOf>) =>
+    statusOf(...status).risks.flatMap((risk) => (risk.kind === `RISK_KIND_${kind}` ? [risk.message] : []));
+
+  it("hold up a move", () => {
+    expect(told("MOVE_STALLED", copying, [], cut)).toEqual([
+      "a change of the layout stands still, because there is no link between eu and us: mend the network",
+    ]);
+    expect(told("MOVE_STALLED", joined, [], cut)).toEqual([]);
+    expect(told("MOVE_STALLED", copying, [], { ...cut, "eu-2": {} })).toEqual([]);
+  });
+
+  it("get the writes of each other through the third one", () => {
+    expect(told("LAG", joined, [], cut)).toEqual([
+      "eu: no node has heard us for 90 s, so its writes come late, by way of ap",
+    ]);
+    const alone = { ...cut, "ap-1": { hears: ["eu-1", "eu-2"] } };
+    expect(told("LAG", joined, ["us-1"], alone)).toEqual(["eu: nothing has come from us for 90 s"]);
+  });
+});
+
 describe("the report of a member", () => {
   it("is read as far as it is known, and not at all if it is none", () => {
     const other = JSON.stringify({
