@@ -53,7 +53,7 @@ it("a minority changes nothing, and names whom it misses and the way out", () =>
     kind: "failed",
     reason: "LAYOUT_REFUSED",
     message: expect.stringMatching(
-      /not heard, or of an earlier version: eu-3, eu-4, eu-5\..* start .* --lost`$/,
+      /not heard, or of an earlier version: eu-3, eu-4, eu-5\..* start .* mend the network .* --lost`$/,
     ),
   });
   expect(cluster.node("eu-1").api.layout.version).toBe(1);

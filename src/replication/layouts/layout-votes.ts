@@ -560,7 +560,7 @@ function faultOf(encoded: () => Buffer): string | undefined {
 }
 
 const WAY_OUT_OF_SILENCE =
-  ". If that does not help, start or upgrade the members that are not heard. Only if they are lost for good, name them in `atoll admin remove-member NODE… --lost`";
+  ". If that does not help, start or upgrade the members that are not heard, or mend the network if they run. Only if they are lost for good, name them in `atoll admin remove-member NODE… --lost`";
 const OVERTAKEN = failure("LAYOUT_REFUSED", "the layout has changed meanwhile; nothing was done");
 const MAYBE_CHANGED = failure(
   "MAYBE_APPLIED",

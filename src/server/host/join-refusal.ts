@@ -103,8 +103,8 @@ export function withoutMajority(address: string, details: string): string | unde
   // The rest is advice for an operator who changes the layout.
   const [cause] = details.split(". Nothing was changed");
   return [
-    `the member at ${address} has answered, but too few members are up to take a node in (${cause}).`,
-    "If the others are only away, start them, and try again.",
+    `the member at ${address} has answered, but reaches too few members to take a node in (${cause}).`,
+    "If the others are only away, start them, or mend the network if they run, and try again.",
     'If this was the first node or host of the cluster, start it as at first, on an empty folder, without --join. Give --rejoin the id of the cluster, which "atoll admin status" shows.',
     'If the others are lost, give them up together, and this node with them if it was a member: "atoll admin remove-member NODE… --lost". Then join anew',
   ].join(" ");

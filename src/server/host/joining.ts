@@ -388,7 +388,7 @@ async function untilTaken(
             ? "no member has answered yet"
             : lags(details)
               ? "the member lags"
-              : "too few members are up";
+              : "the member reaches too few others";
         if (logged.get(address) !== state)
           log.warn(
             { address, reason: causeIn(details) },

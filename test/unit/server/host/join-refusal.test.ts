@@ -37,6 +37,11 @@ it("says that a member has answered where too few have voted, and how a first ho
   expect(withoutMajority("a:1", "Deadline exceeded")).toBeUndefined();
 });
 
+it("names the network before it advises to give members up, because those that are not heard may run", () => {
+  const told = withoutMajority("a:1", "no majority of the members has agreed to the next layout in time");
+  expect(told).toMatch(/reaches too few members .* mend the network if they run.* --lost/);
+});
+
 it("passes on the advice of a member that lacks the vote of a second host", () => {
   const details = "this change of the layout needs the vote of a second host, and these are not heard: eu-4";
   expect(withoutMajority("a:1", details)).toBe(`the member at a:1 has answered, but ${details}`);
