@@ -80,7 +80,12 @@ export class IncomingStream {
       () => `no answer from ${name.isAwaited ? "the name server for " : ""}${peer.address}`,
     );
     call.on("data", (message: peer.ExchangeResponse__Output) => this.#receive(message));
-    call.on("status", ({ code, details }) => this.#finish(code, details, this.#state === "dialling"));
+    call.on("status", ({ code, details }) => {
+      // A peer that has greeted ends the stream so if its own dial is late. The address in its words is not one that this node dials.
+      const isOfDialBack = this.#state === "greeted" && code === status.DEADLINE_EXCEEDED;
+      const reason = isOfDialBack ? `it is reached, but does not dial back, and says: ${details}` : details;
+      this.#finish(code, reason, this.#state === "dialling");
+    });
     // The status says the same; without a listener the error would end the process.
     call.on("error", () => undefined);
     const layout = settings.layoutFor?.(peer.number);

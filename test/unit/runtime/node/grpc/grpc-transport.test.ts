@@ -246,6 +246,24 @@ describe("GrpcTransport", () => {
     );
   });
 
+  it("does not tell as its own that the dial of the peer has found no answer", async () => {
+    const [one, two] = [await started(1), await started(2)];
+    const hole = await new TestProxy(() => one.address).start();
+    onTestFinished(() => hole.close());
+    hole.isSilent = true;
+    const later = setTimeout;
+    vi.spyOn(globalThis, "setTimeout").mockImplementation((task, ms) =>
+      later(task, ms === DIAL_TIMEOUT_MS ? 300 : ms),
+    );
+    onTestFinished(() => void vi.restoreAllMocks());
+    one.transport.setPeers([two.peer]);
+    two.transport.setPeers([{ ...one.peer, address: hole.address }]);
+    await until(() => one.transport.problem(2)?.includes(hole.address) === true);
+    expect(one.transport.problem(2)).toMatch(
+      /^it is reached, but does not dial back, and says: no answer from /,
+    );
+  });
+
   it("forgets that it refused a peer which is gone", async () => {
     const [one, two] = [await started(1, { refuse: () => "not you" }), await started(2)];
     acquaint(one, two);
