@@ -876,4 +876,16 @@ export const CALLING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "cut-stalls-a-move-in-silence",
+    rule: "calls",
+    why: "the status says why a move stands still",
+    edits: [
+      {
+        file: "src/server/admin/status/link-risks.ts",
+        find: "return isCut && (needs(one, other) || needs(other, one));",
+        replace: "return isCut && needs(one, other) && needs(other, one);",
+      },
+    ],
+  },
 ];

@@ -590,6 +590,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "running-region-removed-in-silence": { file: "test/unit/cli/admin/dead-removal.test.ts" },
   "safe-hides-a-lost-majority": { file: "test/unit/cli/admin/cluster-text.test.ts" },
   "cut-off-node-taken-at-its-word": { file: "test/unit/cli/admin/layout-command.test.ts" },
+  "cut-stalls-a-move-in-silence": { file: "test/unit/server/admin/status/cluster-status.test.ts" },
   "lag-by-a-wrong-clock": { file: "test/simulation/wrong-clocks.test.ts" },
   "row-ahead-is-a-mismatch": { file: "test/unit/replication/audit/audit.test.ts" },
   "distance-sets-the-pace": { file: "test/simulation/busy-partitions.test.ts" },
