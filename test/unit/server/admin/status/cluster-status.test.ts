@@ -538,6 +538,16 @@ describe("two regions without a link, which both reach a third one", () => {
     expect(told("MOVE_STALLED", copying, [], { ...cut, "eu-2": {} })).toEqual([]);
   });
 
+  it("hold up the addition of one of them, although the other needs nothing of it", () => {
+    const inUs = { ...place, ...at, region: "us", nodeId: "us-1" };
+    const waiting = withMember(layoutOf({ eu: 1, ap: 1 }), inUs, undefined);
+    const adding = applyChange(stageChange(waiting, { capacities: new Map([["us-1", 1]]) }));
+    const apart = { "eu-1": { hears: ["ap-1"] }, "us-1": { hears: ["ap-1"] } };
+    expect(told("MOVE_STALLED", adding, [], apart)).toEqual([
+      expect.stringContaining("no link between eu and us"),
+    ]);
+  });
+
   it("get the writes of each other through the third one", () => {
     expect(told("LAG", joined, [], cut)).toEqual([
       "eu: no node has heard us for 90 s, so its writes come late, by way of ap",
