@@ -76,6 +76,7 @@ export class Subscription<Item extends AnyChange>
 {
   readonly #consumer: Consumer<Item>;
   readonly #withExisting: boolean;
+  readonly #signal: AbortSignal | undefined;
   readonly #beforeClose: Place["beforeClose"];
   readonly #items: AsyncGenerator<Delivered<Item>, undefined, void>;
   #begun: Promise<void> | undefined;
@@ -100,16 +101,7 @@ export class Subscription<Item extends AnyChange>
     this.#withExisting = withExisting;
     this.#beforeClose = beforeClose;
     this.#items = this.#read();
-    if (signal === undefined) return;
-    const abort = (): void => {
-      // A program that is at work on a change keeps its shares until its loop comes back, or the lease ends.
-      // A loop that waits is back already. It leaves now, so that a `close` in this turn waits for it.
-      const isLeaving = this.#consumer.isAwaited || !this.#consumer.isAtWork;
-      this.#consumer.end(AtollError.cancelled(signal.reason));
-      if (isLeaving) void this.#leave();
-    };
-    if (signal.aborted) abort();
-    else this.#ignoreSignal = onAbort(signal, abort);
+    this.#signal = signal;
   }
 
   /**
@@ -117,6 +109,7 @@ export class Subscription<Item extends AnyChange>
    * @throws AtollError INVALID_ARGUMENT if the subscription follows another bucket
    */
   ready(): Promise<void> {
+    if (this.#begun === undefined) this.#heedSignal();
     this.#begun ??= this.#consumer.join(this.#withExisting).catch((thrown: unknown) => {
       // No loop may follow, and the signal would keep this subscription in memory.
       this.#ignoreSignal();
@@ -215,6 +208,21 @@ export class Subscription<Item extends AnyChange>
     } finally {
       await this.#leave();
     }
+  }
+
+  /** This waits until the subscription begins, because the signal would keep one that is never read in memory. */
+  #heedSignal(): void {
+    const signal = this.#signal;
+    if (signal === undefined) return;
+    const abort = (): void => {
+      // A program that is at work on a change keeps its shares until its loop comes back, or the lease ends.
+      // A loop that waits is back already. It leaves now, so that a `close` in this turn waits for it.
+      const isLeaving = this.#consumer.isAwaited || !this.#consumer.isAtWork;
+      this.#consumer.end(AtollError.cancelled(signal.reason));
+      if (isLeaving) void this.#leave();
+    };
+    if (signal.aborted) abort();
+    else this.#ignoreSignal = onAbort(signal, abort);
   }
 
   /** False if it was ended before it had begun. */

@@ -123,9 +123,24 @@ it("a subscription that could not begin leaves no listener on its signal", async
   vi.spyOn(SubscriptionStore.prototype, "putConsumer").mockRejectedValue(NOT_ALLOWED);
   const { signal } = new AbortController();
   const feed = await subscription({ signal });
+  const ready = feed.ready();
   expect(getEventListeners(signal, "abort")).toHaveLength(1);
-  await expect(feed.ready()).rejects.toBe(NOT_ALLOWED);
+  await expect(ready).rejects.toBe(NOT_ALLOWED);
   expect(getEventListeners(signal, "abort")).toEqual([]);
+});
+
+it("a subscription that is never read is not kept by its signal", async () => {
+  const { signal } = new AbortController();
+  (await subscription({ signal })).batches(5);
+  expect(getEventListeners(signal, "abort")).toEqual([]);
+});
+
+it("a subscription whose signal fires before it is read does not begin", async () => {
+  const abort = new AbortController();
+  const feed = await subscription({ signal: abort.signal });
+  abort.abort();
+  await expect(feed.next()).rejects.toMatchObject({ code: "CANCELLED" });
+  expect(SubscriptionStore.prototype.read).not.toHaveBeenCalled();
 });
 
 it("a subscription to the name of a bucket is refused, as programs without types may ask for it", async () => {
