@@ -1,18 +1,20 @@
 /** Ends a scan or a watch: when its loop is left, or when the signal of its caller fires. */
 import { AtollError } from "../errors/atoll-error.js";
-import { onAbort } from "../options/on-abort.js";
+import { onAbort, onAbortUntil } from "../options/on-abort.js";
 
 /**
  * Hands out one page of a stream that stays open. Nothing is awaited until the loop comes back, so `close` is called if the
  * signal of the caller fires before that.
+ * @param closing fires when the client closes, which ends the stream by itself
  */
 export function* handOut<Page>(
   page: Page,
   callers: AbortSignal | undefined,
+  closing: AbortSignal,
   close: () => void,
 ): Generator<Page, void, undefined> {
   if (callers?.aborted === true) close();
-  const unheed = callers?.aborted === false ? onAbort(callers, close) : undefined;
+  const unheed = callers?.aborted === false ? onAbortUntil(closing, callers, close) : undefined;
   try {
     yield page;
   } finally {

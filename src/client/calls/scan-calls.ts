@@ -69,7 +69,7 @@ export async function* scanPages(
         yield page;
         return;
       }
-      yield* handOut(page, callers, () => end(calls, opened));
+      yield* handOut(page, callers, calls.dispatcher.closing, () => end(calls, opened));
       request = { ...request, pageToken: page.nextPageToken, limit: query.limit === 0 ? 0 : left };
     }
   } finally {

@@ -82,7 +82,7 @@ export async function* watchReplies(
         failures = 0;
         calls.dispatcher.streamAnswered(reply.header);
         const changes = reply.changes.filter((change) => known.isNews(change));
-        yield* handOut({ ...reply, changes }, callers, () => end(calls, opened));
+        yield* handOut({ ...reply, changes }, callers, calls.dispatcher.closing, () => end(calls, opened));
         if (reply.resumeToken.length === 0) continue;
         from = reply.resumeToken;
         known.covered();

@@ -23,6 +23,25 @@ export function onAbort(signal: AbortSignal, aborted: () => void): () => void {
   };
 }
 
+/**
+ * Like `onAbort`, and cancels itself once `over` aborts. A signal may live as long as the program, and would keep all that `aborted` reaches.
+ *
+ * @param signal must not have been aborted yet
+ */
+export function onAbortUntil(over: AbortSignal, signal: AbortSignal, aborted: () => void): () => void {
+  if (over.aborted) return () => undefined;
+  const cancel = (): void => {
+    ignoreSignal();
+    ignoreOver();
+  };
+  const ignoreOver = onAbort(over, cancel);
+  const ignoreSignal = onAbort(signal, () => {
+    ignoreOver();
+    aborted();
+  });
+  return cancel;
+}
+
 function listenTo(signal: AbortSignal): Waiting {
   const told = new Set<() => void>();
   const listener = (): void => {

@@ -58,6 +58,7 @@ export class Dispatcher {
   readonly #defaults: CallDefaults;
   readonly #outages = new QuorumOutages();
   readonly #streams = new Set<OpenStream>();
+  readonly #closing = new AbortController();
   readonly #events: DispatchEvents = {
     timeouts: sharedTimeouts(),
     usualNode: (partition) => this.#usualNode(partition),
@@ -86,6 +87,11 @@ export class Dispatcher {
 
   get clusterId(): string {
     return this.#view.clusterId;
+  }
+
+  /** Fires when `close` ends the streams. */
+  get closing(): AbortSignal {
+    return this.#closing.signal;
   }
 
   /** @throws AtollError INVALID_ARGUMENT that names the option. */
@@ -272,6 +278,7 @@ export class Dispatcher {
   }
 
   async #drain(): Promise<void> {
+    this.#closing.abort();
     for (const stream of this.#streams) stream.fail(clientClosed());
     if (this.#calls > 0) {
       await new Promise<void>((resolve) => {

@@ -92,6 +92,11 @@ export class Consumer<Item extends AnyChange> {
     return this.#ending.signal.aborted;
   }
 
+  /** Fires when it ends, for whatever reason. */
+  get ending(): AbortSignal {
+    return this.#ending.signal;
+  }
+
   /** Whether it has ended because it was asked to. */
   get isEnded(): boolean {
     return this.#isOver && this.#failure === undefined;

@@ -2,7 +2,7 @@ import { setImmediate } from "node:timers";
 import type { TextKeys } from "../calls/scan.js";
 import { AtollError } from "../errors/atoll-error.js";
 import { given } from "../options/given.js";
-import { onAbort } from "../options/on-abort.js";
+import { onAbortUntil } from "../options/on-abort.js";
 import { optionNames } from "../options/option-names.js";
 import type { Buckets } from "../types/buckets.js";
 import type { Keyed } from "../types/keyed.js";
@@ -222,7 +222,7 @@ export class Subscription<Item extends AnyChange>
       if (isLeaving) void this.#leave();
     };
     if (signal.aborted) abort();
-    else this.#ignoreSignal = onAbort(signal, abort);
+    else this.#ignoreSignal = onAbortUntil(this.#consumer.ending, signal, abort);
   }
 
   /** False if it was ended before it had begun. */

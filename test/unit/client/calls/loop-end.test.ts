@@ -21,3 +21,18 @@ it("nothing, whether they have ended or nobody comes back to them", async () => 
   expect(joined).not.toHaveBeenCalled();
   expect(getEventListeners(signal, "abort")).toEqual([]);
 });
+
+it("nothing once their client is closed, although they were left open", async () => {
+  const cluster = await FakeCluster.start({ eu: 1 });
+  const db = await cluster.connect();
+  const bucket = db.register<string>("b");
+  for (const key of ["k1", "k2"]) await bucket.put(key, "v");
+  cluster.node("eu-1").watches = [{ replies: [{ resumeToken: Buffer.from("t") }] }];
+  const signals = { scan: new AbortController().signal, watch: new AbortController().signal };
+  const listeners = () => Object.values(signals).map((signal) => getEventListeners(signal, "abort").length);
+  await bucket.scan({ pageSize: 1, signal: signals.scan }).next();
+  await bucket.watch({ signal: signals.watch }).ready();
+  expect(listeners()).toEqual([1, 1]);
+  await db.close();
+  expect(listeners()).toEqual([0, 0]);
+});

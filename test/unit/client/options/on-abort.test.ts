@@ -1,6 +1,6 @@
 import { getEventListeners } from "node:events";
-import { describe, expect, it } from "vitest";
-import { onAbort } from "../../../../src/client/options/on-abort.js";
+import { describe, expect, it, vi } from "vitest";
+import { onAbort, onAbortUntil } from "../../../../src/client/options/on-abort.js";
 
 describe("calls that wait for one signal", () => {
   it("share one listener, and leave none behind", () => {
@@ -23,5 +23,26 @@ describe("calls that wait for one signal", () => {
     end();
     controller.abort();
     expect(told).toEqual(["first", "last"]);
+  });
+});
+
+describe("a wait for a signal that lasts until another one fires", () => {
+  it.each([
+    ["signal", 1],
+    ["over", 0],
+    ["cancel", 0],
+  ] as const)("leaves no listener on either after %s", (end, told) => {
+    const [own, over] = [new AbortController(), new AbortController()];
+    const aborted = vi.fn();
+    const cancel = onAbortUntil(over.signal, own.signal, aborted);
+    ({ signal: () => own.abort(), over: () => over.abort(), cancel })[end]();
+    expect([own, over].flatMap(({ signal }) => getEventListeners(signal, "abort"))).toEqual([]);
+    expect(aborted).toHaveBeenCalledTimes(told);
+  });
+
+  it("does not begin if the other one has fired", () => {
+    const { signal } = new AbortController();
+    onAbortUntil(AbortSignal.abort(), signal, () => undefined);
+    expect(getEventListeners(signal, "abort")).toEqual([]);
   });
 });

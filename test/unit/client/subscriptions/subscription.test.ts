@@ -2,6 +2,7 @@
 import { getEventListeners } from "node:events";
 import { setImmediate as turn } from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { clientClosed } from "../../../../src/client/errors/failure-messages.js";
 import { AtollError, type SubscribeOptions } from "../../../../src/client/index.js";
 import { Consumer } from "../../../../src/client/subscriptions/consumer.js";
 import { SubscriptionStore } from "../../../../src/client/subscriptions/subscription-store.js";
@@ -132,6 +133,16 @@ it("a subscription that could not begin leaves no listener on its signal", async
 it("a subscription that is never read is not kept by its signal", async () => {
   const { signal } = new AbortController();
   (await subscription({ signal })).batches(5);
+  expect(getEventListeners(signal, "abort")).toEqual([]);
+});
+
+it("a subscription that has failed is not kept by its signal, although no loop is told", async () => {
+  vi.spyOn(SubscriptionStore.prototype, "putConsumer").mockResolvedValue();
+  const join = vi.spyOn(Consumer.prototype, "join");
+  const { signal } = new AbortController();
+  await (await subscription({ signal })).ready();
+  expect(getEventListeners(signal, "abort")).toHaveLength(1);
+  (join.mock.contexts[0] as Consumer<never>).end(clientClosed());
   expect(getEventListeners(signal, "abort")).toEqual([]);
 });
 
