@@ -888,4 +888,40 @@ export const CALLING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "signal-keeps-an-unread-subscription",
+    rule: "watches",
+    why: "a signal may live as long as the program",
+    edits: [
+      {
+        file: "src/client/subscriptions/subscription.ts",
+        find: "this.#signal = signal;",
+        replace: "this.#signal = signal; this.#heedSignal();",
+      },
+    ],
+  },
+  {
+    name: "signal-keeps-a-failed-subscription",
+    rule: "watches",
+    why: "a signal may live as long as the program",
+    edits: [
+      {
+        file: "src/client/subscriptions/subscription.ts",
+        find: "onAbortUntil(this.#consumer.ending,",
+        replace: "onAbortUntil(new AbortController().signal,",
+      },
+    ],
+  },
+  {
+    name: "signal-keeps-a-closed-client",
+    rule: "calls",
+    why: "a signal may live as long as the program",
+    edits: [
+      {
+        file: "src/client/routing/dispatcher.ts",
+        find: "this.#closing.abort();",
+        replace: "",
+      },
+    ],
+  },
 ];
