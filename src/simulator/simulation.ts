@@ -40,6 +40,7 @@ import { checkStrictLooks } from "./invariants/strict-looks.js";
 import { checkOverlappingReads, checkStrictReads } from "./invariants/strict-reads.js";
 import { Judgement } from "./judgement.js";
 import { Arrivals } from "./ledgers/arrivals.js";
+import { AuditCarries } from "./ledgers/audit-carries.js";
 import { CopyLedger } from "./ledgers/copy-ledger.js";
 import { type Damage, DamageBudget } from "./ledgers/damage-budget.js";
 import { DiskClocks } from "./ledgers/disk-clocks.js";
@@ -79,6 +80,7 @@ export class Simulation {
   readonly #stage: Stage;
   readonly #ledger = new DotLedger();
   readonly #clocks = new DiskClocks();
+  readonly #auditCarries = new AuditCarries((member) => this.#nodeNumbered(member)?.api);
   readonly #peerClocks = new PeerClockChecks(this.#clocks);
   readonly #layouts = new DiskLayouts((previous, next, maker) => {
     this.#clocks.layoutChanged(next);
@@ -330,7 +332,7 @@ export class Simulation {
         regionOf: (member) => this.#nodeNumbered(member)?.member.region,
         quietUntilMs: this.#readyAtMs + quietForMs(this.#plan),
       });
-    checkPeeks(this.history, this.#budget, this.#clocks.cuts);
+    checkPeeks(this.history, this.#budget, this.#clocks.cuts, this.#auditCarries);
     if (this.#isTimeKept) checkLifetimes(this.history, this.#budget, this.#epochMs);
   }
 
@@ -461,6 +463,7 @@ export class Simulation {
           this.#cutHints.frameDelivered(from, to, atMs);
           this.#clocks.frameDelivered(from, to, frame);
           this.#clocks.cuts.frameDelivered(frame, atMs);
+          this.#auditCarries.frameDelivered(to, frame, atMs);
           this.#noteFetched(from, to, frame);
         },
         logged: (line) => this.#clocks.cuts.logged(line, (id) => this.#nodeNamed(id)?.member.number),

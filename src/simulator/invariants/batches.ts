@@ -4,6 +4,7 @@
  * part of it.
  */
 
+import type { AuditCarries } from "../ledgers/audit-carries.js";
 import type { DamageBudget } from "../ledgers/damage-budget.js";
 import type { DiskCuts } from "../ledgers/disk-cuts.js";
 import type { BatchWrite, History } from "../ledgers/history.js";
@@ -37,15 +38,17 @@ export function checkBatches(history: History, final: readonly BatchAtRest[], bu
 
 /**
  * This is not checked once a disk was lost, or once a cut log has led to a full sync of the partition. A replica then fetches all rows one
- * by one, and may pass them on to the others.
+ * by one, and may pass them on to the others. Nor is a batch checked once the audit has carried one of its rows past its absent author.
  */
 export function checkPeeks(
   { batches, peeks }: History,
   budget: DamageBudget,
   cuts: Pick<DiskCuts, "syncedFromMs">,
+  audit: Pick<AuditCarries, "carriedFromMs">,
 ): void {
   for (const { atMs, batch, partition, registers } of peeks) {
     if (budget.hasDestroyedBy(atMs) || cuts.syncedFromMs(partition) <= atMs) continue;
+    if (audit.carriedFromMs(batch) <= atMs) continue;
     const told = batches.find((each) => each.batch === batch);
     if (told !== undefined && registers % BATCH_REGISTERS !== 0)
       throw new Violation(

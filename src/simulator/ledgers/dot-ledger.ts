@@ -21,7 +21,7 @@ import {
 } from "../../codec/index.js";
 import { DataType } from "../../crdt/index.js";
 import type { WorldObserver } from "../../runtime/simulated/index.js";
-import { dotOfLogKey, rowStoreKey, type StoreKey } from "../../storage/index.js";
+import { dotOfLogKey, rowStoreKey, type StoreKey, tombstoneKey } from "../../storage/index.js";
 import { nameOfDot, partitionOf } from "./disk-record.js";
 
 type Batch = Parameters<WorldObserver["batchWritten"]>[1];
@@ -208,10 +208,12 @@ function isInRow({ actor, counter, partition, rowKey }: LoggedDot, batch: Batch)
   return row?.live.some((dot) => dot.actor === actor && dot.counter === counter) === true;
 }
 
+/** A delete with a context leaves a newer tombstone in its place, and the same batch may purge that. The mark of the tombstone then goes, too. */
 function removesRegister({ partition, rowKey }: LoggedDot, batch: Batch): boolean {
   if (rowKey === undefined || isReceipt(rowKey) || rowKeyType(rowKey) !== DataType.register) return false;
-  const row = rowStoreKey(partition, rowKey);
-  return batch.some(({ key, value }) => key === row && value === undefined);
+  const removes = (removed: StoreKey): boolean =>
+    batch.some(({ key, value }) => key === removed && value === undefined);
+  return removes(rowStoreKey(partition, rowKey)) && !removes(tombstoneKey(partition, rowKey));
 }
 
 function readDot(key: string, record: Buffer): LoggedDot | undefined {

@@ -2,7 +2,7 @@
  * Atomic batches, as the clients of a run write them. Each batch has its own keys, which share a tag. It is written
  * once, however often it is sent.
  */
-import { type RowKeyRange, rowKeysOfBucket } from "../../codec/index.js";
+import { type RowKey, type RowKeyRange, rowKeysOfBucket } from "../../codec/index.js";
 import { DataType, ValueEncoding } from "../../crdt/index.js";
 import type { KeyAddress, KeyWrite, Operation, Outcome } from "../../replication/index.js";
 import { BUCKET } from "./operations.js";
@@ -13,6 +13,12 @@ const NOTHING = Buffer.alloc(0);
 
 export function batchNameOf(batch: number): string {
   return `{batch-${batch}}`;
+}
+
+/** The batch that writes the row. Undefined if no batch does. */
+export function batchOfRow(rowKey: RowKey): number | undefined {
+  const digits = /\{batch-(\d+)\}/.exec(rowKey)?.[1];
+  return digits === undefined ? undefined : Number(digits);
 }
 
 /** @param paddingBytes makes the value of one row this much larger */

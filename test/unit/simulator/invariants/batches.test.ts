@@ -11,6 +11,8 @@ class Story {
   readonly budget = new DamageBudget(VICTIM);
   /** By partition, when its full sync began. */
   readonly syncs = new Map<number, number>();
+  /** By batch, when the audit carried one of its rows. */
+  readonly carries = new Map<number, number>();
 
   constructor(fate: BatchWrite["fate"], acksReceived = 2) {
     const told = { requestId: "r", session: undefined, startedAtMs: 10, endedAtMs: 20, fallbackAcks: 0 };
@@ -23,9 +25,12 @@ class Story {
 
   peek(registers: number): void {
     this.history.peeks.push({ batch: 0, partition: 0, registers, atMs: 30 });
-    checkPeeks(this.history, this.budget, {
-      syncedFromMs: (partition) => this.syncs.get(partition) ?? Number.POSITIVE_INFINITY,
-    });
+    checkPeeks(
+      this.history,
+      this.budget,
+      { syncedFromMs: (partition) => this.syncs.get(partition) ?? Number.POSITIVE_INFINITY },
+      { carriedFromMs: (batch) => this.carries.get(batch) ?? Number.POSITIVE_INFINITY },
+    );
   }
 }
 
@@ -85,5 +90,13 @@ describe("(v) a batch", () => {
     expect(() => cut.peek(1)).toThrow("shows 1 of 3");
     cut.syncs.set(0, 25);
     expect(() => cut.peek(1)).not.toThrow();
+  });
+
+  it("may show in part once the audit has carried one of its own rows", () => {
+    const story = new Story("unknown");
+    story.carries.set(0, 40).set(1, 25);
+    expect(() => story.peek(1)).toThrow("shows 1 of 3");
+    story.carries.set(0, 25);
+    expect(() => story.peek(1)).not.toThrow();
   });
 });

@@ -29,7 +29,7 @@ import {
 import { DamageBudget } from "../../../../src/simulator/ledgers/damage-budget.js";
 import { DiskClocks } from "../../../../src/simulator/ledgers/disk-clocks.js";
 import { DotLedger } from "../../../../src/simulator/ledgers/dot-ledger.js";
-import { logKey, metaKey, partitionKey, rowStoreKey } from "../../../../src/storage/index.js";
+import { logKey, metaKey, partitionKey, rowStoreKey, tombstoneKey } from "../../../../src/storage/index.js";
 import { viewOf } from "../../../../src/topology/index.js";
 import { layoutOf } from "../ledgers/layouts.js";
 
@@ -317,6 +317,14 @@ describe("(d) a register", () => {
     expect(() => checkTombstonesLeft(ledger)).not.toThrow();
     ledger.batchWritten(1, [stamped(1, 2, 2n), removal], () => undefined);
     expect(() => checkTombstonesLeft(ledger)).toThrow("1.1:2 of partition 0 removes a register");
+  });
+
+  it("may lose an earlier tombstone to a purge in the batch of a write that has left it there", () => {
+    const ledger = new DotLedger();
+    const purge = [ROW, tombstoneKey(0, ROW_KEY)].map((key) => ({ key, value: undefined }));
+    ledger.batchWritten(1, [stamped(1, 1, 1n), tombstone(1)], () => undefined);
+    ledger.batchWritten(1, [stamped(1, 2, 2n), ...purge], () => undefined);
+    expect(() => checkTombstonesLeft(ledger)).not.toThrow();
   });
 });
 
