@@ -21,8 +21,8 @@ const PROGRAMS = {
 /** Packages that look for native code or other files in their own folder. */
 const APART = ["@grpc/reflection", "@node-rs/crc32", "level", "msgpackr-extract"];
 /**
- * Modules that the programs load with `require`, because an `import` costs a node a tenth of the processor time of its start. Node.js 20
- * would search the text of the packages for their exports. Later versions would load their WebSocket client with `node:http`.
+ * Modules that the programs load with `require`, because an `import` costs a node a tenth of the processor time of its start. Node.js
+ * would search the text of the packages for their exports, and load its WebSocket client with `node:http`.
  */
 const REQUIRED = [...APART, "node:http"];
 const FOLDER = join("dist", "programs");
@@ -46,7 +46,7 @@ async function bundle() {
     splitting: true,
     platform: "node",
     format: "esm",
-    target: "node20",
+    target: "node26",
     plugins: [loadWithRequire(REQUIRED)],
     // What packages in CommonJS ask Node.js for. Modules of ours have no such name.
     banner: {

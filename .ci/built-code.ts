@@ -12,15 +12,11 @@ export function builtCode(): Plugin {
   return {
     name: "built-code",
     enforce: "pre",
-    config: () => ({ test: { server: { deps: { external: [new RegExp(`${escaped(DIST)}/`)] } } } }),
+    config: () => ({ test: { server: { deps: { external: [new RegExp(`${RegExp.escape(DIST)}/`)] } } } }),
     resolveId(name, importer) {
       if (importer === undefined || !name.startsWith(".") || !name.endsWith(".js")) return undefined;
       const built = join(DIST, relative(ROOT, resolve(dirname(importer), name)));
       return existsSync(built) ? built : undefined;
     },
   };
-}
-
-function escaped(text: string): string {
-  return text.replace(/[^\w/]/g, "\\$&");
 }

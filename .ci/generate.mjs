@@ -101,7 +101,7 @@ function writeReflection(outDir) {
   const set = Buffer.concat([descriptorSet("proto", paths), standardDescriptorSet()]);
   // A FileDescriptorSet is nothing but its files, each in a field 1.
   const files = [];
-  for (const reader = protobuf.Reader.create(set); reader.pos < reader.len; ) {
+  for (const reader = protobuf.Reader.create(set); reader.pos < reader.len;) {
     reader.uint32();
     files.push(
       Buffer.from(reader.bytes())

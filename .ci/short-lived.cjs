@@ -3,9 +3,6 @@
 
 /** After a change of its flags, V8 no longer uses the compiled code that comes with Node.js. So the process loads its modules first. */
 const LOADED_MS = 1_000;
-/** V8 has another name and unit for the threshold since Node.js 21. */
-const THRESHOLD = process.versions.node.startsWith("20.")
-  ? "--interrupt-budget=1500000"
-  : "--invocation-count-for-turbofan=60000";
+const THRESHOLD = "--invocation-count-for-turbofan=60000";
 
 setTimeout(() => require("node:v8").setFlagsFromString(THRESHOLD), LOADED_MS).unref();

@@ -189,7 +189,7 @@ async function putIntoLevel(cluster: LocalCluster, nodeId: string): Promise<numb
   await Promise.all([from.open(), to.open()]);
   let [rows, putMs] = [0, 0];
   const iterator = from.iterator(ROW_KEYS);
-  for (let chunk = await iterator.nextv(LEVEL_BATCH); chunk.length > 0; ) {
+  for (let chunk = await iterator.nextv(LEVEL_BATCH); chunk.length > 0;) {
     const startedAtMs = performance.now();
     await to.batch(chunk.map(([key, value]) => ({ type: "put", key, value })));
     putMs += performance.now() - startedAtMs;

@@ -23,10 +23,8 @@ export async function runBenchmark(work: (signal: AbortSignal) => Promise<void>)
 
 /** Settles as `work` does, but rejects as soon as `signal` aborts. The caller can then close what `work` uses. */
 export async function unlessAborted<Result>(signal: AbortSignal, work: Promise<Result>): Promise<Result> {
-  let giveUp = (): void => {};
-  const aborted = new Promise<never>((_resolve, reject) => {
-    giveUp = () => reject(signal.reason);
-  });
+  const { promise: aborted, reject } = Promise.withResolvers<never>();
+  const giveUp = (): void => reject(signal.reason);
   if (signal.aborted) giveUp();
   signal.addEventListener("abort", giveUp);
   try {

@@ -56,7 +56,7 @@ export async function moveData(
     let left = Number.POSITIVE_INFINITY;
     const fetched = new Map<string, number>();
     const begunAtMs = performance.now();
-    for (let changedAtMs = begunAtMs; left > 0; ) {
+    for (let changedAtMs = begunAtMs; left > 0;) {
       await delay(movePollMs(performance.now() - begunAtMs), undefined, { signal });
       const layout = await lookAtMove(admin, signal);
       const { both, copy, leave } = layout.moving;

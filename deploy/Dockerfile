@@ -2,12 +2,12 @@
 #
 #     docker build --file deploy/Dockerfile --tag atolldb .
 
-FROM node:24-slim AS dependencies
+FROM node:26-slim AS dependencies
 WORKDIR /atoll
 COPY package.json package-lock.json ./
 RUN npm ci --omit=dev --ignore-scripts
 
-FROM node:24-slim AS build
+FROM node:26-slim AS build
 WORKDIR /atoll
 COPY package.json package-lock.json ./
 RUN npm ci --ignore-scripts
@@ -18,7 +18,7 @@ COPY bench bench
 COPY .ci/build.mjs .ci/build.mjs
 RUN npm run build -- --declaration false --sourceMap false && chmod +x dist/src/cli/main.js
 
-FROM node:24-slim
+FROM node:26-slim
 WORKDIR /atoll
 COPY package.json LICENSE ./
 COPY --from=dependencies /atoll/node_modules node_modules

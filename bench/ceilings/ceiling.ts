@@ -54,7 +54,7 @@ export async function inTurns(
   const startMs = performance.now();
   const waits: number[] = [];
   let turns = 0;
-  for (let nowMs = startMs; nowMs < startMs + forMs; ) {
+  for (let nowMs = startMs; nowMs < startMs + forMs;) {
     const doing = turn();
     if (doing !== undefined) await doing;
     const endMs = performance.now();

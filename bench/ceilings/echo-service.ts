@@ -58,7 +58,7 @@ export function frame(items: readonly Item[]): Buffer {
 
 export function itemsOf(bytes: Buffer): Item[] {
   const items: Item[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const end = at + HEAD_BYTES + bytes.readUInt16BE(at + ID_BYTES);
     items.push({ id: bytes.readUInt32BE(at), payload: bytes.subarray(at + HEAD_BYTES, end) });
     at = end;

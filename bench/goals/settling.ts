@@ -39,7 +39,7 @@ export async function settled(bench: Bench, cluster: LocalCluster): Promise<void
  */
 export async function cpuAtRestUs(bench: Bench, usage: NodeUsage, nodes: number): Promise<number> {
   const endMs = performance.now() + QUIET_WITHIN_MS;
-  for (let beforeUs = usage.cpuUs(); ; ) {
+  for (let beforeUs = usage.cpuUs(); ;) {
     const startMs = performance.now();
     await delay(POLL_MS, undefined, { signal: bench.signal });
     const nowUs = usage.cpuUs();

@@ -23,7 +23,7 @@ export class ClientProcessError extends Error {
 export class ForkedClient implements LoadClient {
   readonly #child: ChildProcess;
   #onSecond: OnSecond = () => {};
-  #answered: PromiseWithResolvers | undefined;
+  #answered: PromiseWithResolvers<ClientEvent> | undefined;
 
   private constructor(child: ChildProcess) {
     this.#child = child;
@@ -78,7 +78,9 @@ export class ForkedClient implements LoadClient {
   }
 
   async #ask(command: ClientCommand): Promise<ClientEvent> {
-    const answered = withResolvers();
+    const answered = Promise.withResolvers<ClientEvent>();
+    // The caller handles the rejection. If the process ends while nobody waits, the next request reports it.
+    answered.promise.catch(() => {});
     this.#answered = answered;
     this.#send(command);
     return await answered.promise;
@@ -94,21 +96,4 @@ export class ForkedClient implements LoadClient {
       this.#answered?.reject(new ClientProcessError(event.message, event.code));
     else this.#answered?.resolve(event);
   }
-}
-
-interface PromiseWithResolvers {
-  readonly promise: Promise<ClientEvent>;
-  resolve(event: ClientEvent): void;
-  reject(error: Error): void;
-}
-
-function withResolvers(): PromiseWithResolvers {
-  let resolve: PromiseWithResolvers["resolve"] = () => {};
-  let reject: PromiseWithResolvers["reject"] = () => {};
-  const promise = new Promise<ClientEvent>((onResolve, onReject) => {
-    [resolve, reject] = [onResolve, onReject];
-  });
-  // The caller handles the rejection. If the process ends while nobody waits, the next request reports it.
-  promise.catch(() => {});
-  return { promise, resolve, reject };
 }

@@ -23,7 +23,7 @@ export function summariseRegisters(
   accepted: readonly AcceptedWrite[],
   seen: ReadonlyMap<string, ReadonlyMap<string, string>>,
 ): RegisterResolution {
-  const byKey = groupByKey(accepted);
+  const byKey = Map.groupBy(accepted, ({ key }) => key);
   const views = [...seen.values()];
   const winners: Record<string, number> = {};
   let [agreed, lastWon, discarded] = [0, 0, 0];
@@ -56,7 +56,7 @@ export function summariseMultis(
   seen: ReadonlyMap<string, ReadonlyMap<string, readonly string[]>>,
   textOf: (write: AcceptedWrite) => string,
 ): MultiResolution {
-  const byKey = groupByKey(accepted);
+  const byKey = Map.groupBy(accepted, ({ key }) => key);
   const views = [...seen.values()];
   let [kept, stale] = [0, 0];
   for (const [key, writes] of byKey) {
@@ -66,14 +66,4 @@ export function summariseMultis(
     stale += new Set(strange).size;
   }
   return { keys: byKey.size, accepted: accepted.length, kept, stale };
-}
-
-function groupByKey(writes: readonly AcceptedWrite[]): ReadonlyMap<string, readonly AcceptedWrite[]> {
-  const byKey = new Map<string, AcceptedWrite[]>();
-  for (const write of writes) {
-    const group = byKey.get(write.key);
-    if (group === undefined) byKey.set(write.key, [write]);
-    else group.push(write);
-  }
-  return byKey;
 }

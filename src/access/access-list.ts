@@ -7,7 +7,6 @@
  * nothing of what was granted before, on whichever side of a network partition that was.
  */
 import { ByteReader, ByteWriter, CodecError, hash64 } from "../codec/index.js";
-import { groupBy } from "../topology/index.js";
 import { type BucketSetting, type BucketSettings, RESET_VALUE, settingProblem } from "./bucket-settings.js";
 import { type Author, Grants } from "./grants.js";
 import { type Addition, sizeProblem } from "./list-limits.js";
@@ -124,7 +123,7 @@ export class AccessList {
   }
 
   rightsOf({ id }: Pick<User, "id">): Right[] {
-    this.#derived.rightNamesByUserId ??= groupBy(
+    this.#derived.rightNamesByUserId ??= Map.groupBy(
       this.#grants.beginningWith(RIGHT).map(([name]) => name),
       userIdOfRight,
     );
@@ -137,7 +136,7 @@ export class AccessList {
   }
 
   tokensOf({ id }: Pick<User, "id">): readonly AccessToken[] {
-    this.#derived.tokensByUserId ??= groupBy(
+    this.#derived.tokensByUserId ??= Map.groupBy(
       this.#grants.beginningWith(TOKEN).map(([name, value]) => tokenOf(name.slice(TOKEN.length), value)),
       ({ userId }) => userId,
     );

@@ -5,7 +5,7 @@
 import { Command, CommanderError } from "commander";
 import { beginCommand, CommandFailure, EXIT, type ExitCode, printDocument, report } from "./failure.js";
 import { packageVersion } from "./package-version.js";
-import { explainLoading, failureOfSystem } from "./surroundings.js";
+import { checkNodeVersion, explainLoading, failureOfSystem } from "./surroundings.js";
 
 interface Verb {
   readonly name: string;
@@ -174,6 +174,7 @@ async function buildProgram(args: readonly string[]): Promise<Command> {
       message: `unknown command '${asked}'`,
       advice: "see: atoll --help",
     });
+  if (asked !== undefined) checkNodeVersion();
   for (const { name, summary, load } of VERBS) {
     const command =
       name === asked ? await load().catch(explainLoading) : new Command(name).description(summary);

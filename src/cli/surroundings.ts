@@ -4,6 +4,19 @@
  */
 import { type CommandFailure, failed } from "./failure.js";
 
+/** The oldest version of Node.js that works, as in `engines` of package.json. */
+const NODE_MAJOR_MIN = 26;
+
+/**
+ * Throws `CommandFailure` on an older Node.js. npm only warns of one, and a node would fail at the first function that it lacks. This
+ * file and those that are loaded before it must therefore run on older versions, too.
+ */
+export function checkNodeVersion(): void {
+  const { node } = process.versions;
+  if (Number.parseInt(node, 10) < NODE_MAJOR_MIN)
+    throw failed(`atoll needs Node.js ${NODE_MAJOR_MIN} or newer, and this is ${node}; install a newer one`);
+}
+
 /** Throws what a verb has thrown while it was loaded, or else a `CommandFailure` that names the option which caused it. */
 export function explainLoading(error: unknown): never {
   if (!("WebAssembly" in globalThis)) throw needs("WebAssembly", "without --jitless");
@@ -29,11 +42,6 @@ export function failureOfSystem(error: Error): CommandFailure | undefined {
   if (code === "EMFILE")
     return failed(
       "the process may open no more files; raise the limit (ulimit -n, or LimitNOFILE= in systemd)",
-    );
-  if (error instanceof RangeError && /^WebAssembly\..*out of memory/i.test(error.message))
-    return failed(
-      "the process may not reserve the address space that Node.js asks for WebAssembly, about 30 GiB",
-      "Lift the limit (ulimit -v, or LimitAS= in systemd), or set NODE_OPTIONS=--disable-wasm-trap-handler.",
     );
   return undefined;
 }

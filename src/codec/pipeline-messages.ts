@@ -133,8 +133,4 @@ export interface PipelinedFailure {
 }
 
 export type PipelineReply =
-  | ServerHello
-  | PipelinedRead
-  | PipelinedWritten
-  | PipelinedReply
-  | PipelinedFailure;
+  ServerHello | PipelinedRead | PipelinedWritten | PipelinedReply | PipelinedFailure;

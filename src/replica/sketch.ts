@@ -158,7 +158,7 @@ export function applyItem(
   const c0 = scrambled(key.low, k0, k1, v0, v1);
   const c1 = scrambled(key.high, k0, k1, v0, v1);
   let state = c0 ^ Math.imul(c1, 0x27d4eb2f);
-  for (let index = 0; index < counts.length; ) {
+  for (let index = 0; index < counts.length;) {
     const at = index * CELL_WORDS;
     words[at] = (words[at] ?? 0) ^ k0;
     words[at + 1] = (words[at + 1] ?? 0) ^ k1;

@@ -3,7 +3,6 @@
  * layout was made here, read from a file, or sent by a node.
  */
 import { MEMBER_NUMBER_MAX } from "../causality/index.js";
-import { groupBy } from "./group-by.js";
 import { type Layout, type Member, type Move, REMOVED_MAX, type RemovedMember } from "./layout.js";
 import { LayoutError } from "./layout-error.js";
 import {
@@ -109,7 +108,7 @@ function checkTogether(members: readonly Member[]): void {
     member.peerAddress,
     member.adminAddress,
   ]);
-  const regions = groupBy(members, (member) => member.region);
+  const regions = Map.groupBy(members, (member) => member.region);
   if (regions.size > MAX_REGIONS) {
     throw new LayoutError(`members name ${regions.size} regions; at most ${MAX_REGIONS} are supported`);
   }
@@ -141,7 +140,7 @@ function checkRegion(region: string, nodes: readonly Member[]): void {
       `region ${region} has ${nodes.length} nodes; at most ${MAX_NODES_PER_REGION} are supported`,
     );
   }
-  for (const [host, [first, ...others]] of groupBy(nodes, (member) => member.host)) {
+  for (const [host, [first, ...others]] of Map.groupBy(nodes, (member) => member.host)) {
     const stray = others.find((member) => member.zone !== first?.zone);
     if (first !== undefined && stray !== undefined) {
       throw new LayoutError(
@@ -174,7 +173,7 @@ function checkReplicaSets(layout: Layout): void {
     );
   }
   const regionOf = new Map(members.map((member) => [member.number, member.region]));
-  const owed = [...groupBy(members, (member) => member.region)]
+  const owed = [...Map.groupBy(members, (member) => member.region)]
     .map(([region, nodes]) => ({ region, count: Math.min(replicasPerRegion, nodes.length) }))
     .sort((a, b) => (a.region < b.region ? -1 : 1));
   const expected = owed.flatMap(({ region, count }) => new Array<string>(count).fill(region));

@@ -3,7 +3,6 @@ export { awaitedMembers } from "./awaited-members.js";
 export { changeLayout, createLayout, nextMemberNumber } from "./build-layout.js";
 export { continueLayout, isJoinedAgain, readdressed, withListedAddresses } from "./continue-layout.js";
 export { decodeLayout, encodeLayout, layoutHash } from "./encode-layout.js";
-export { groupBy } from "./group-by.js";
 export { withBytesLacking } from "./lacking-room.js";
 export type { Layout, Member, Move } from "./layout.js";
 export { hasSameReplicaSets, layoutDifferences } from "./layout-differences.js";

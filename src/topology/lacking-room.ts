@@ -1,5 +1,4 @@
 /** Whether the data that nodes are to get fits on their disks. The nodes on the cores of one host share a disk. */
-import { groupBy } from "./group-by.js";
 import { hostIdOf } from "./machines.js";
 
 interface Receiver {
@@ -22,7 +21,7 @@ export function withBytesLacking<Node extends Receiver>(
   nodes: readonly Node[],
   disks: ReadonlyMap<string, Disk>,
 ): (Node & { readonly bytesLacking: number })[] {
-  const hosts = groupBy(nodes, ({ nodeId }) => hostIdOf(nodeId));
+  const hosts = Map.groupBy(nodes, ({ nodeId }) => hostIdOf(nodeId));
   return nodes.map((node) => {
     const sharing = hosts.get(hostIdOf(node.nodeId)) ?? [];
     const received = sharing.reduce((sum, { bytesReceived }) => sum + bytesReceived, 0);

@@ -4,7 +4,6 @@
  * it together.
  */
 import { nextMemberNumber } from "./build-layout.js";
-import { groupBy } from "./group-by.js";
 import type { Layout, Member, Move, RemovedMember } from "./layout.js";
 import { LayoutError } from "./layout-error.js";
 import { machineKeyOf } from "./machines.js";
@@ -56,9 +55,9 @@ export class LayoutView {
     this.layout = layout;
     this.#membersByNumber = new Map(members.map((member) => [member.number, member]));
     this.#membersById = new Map(members.map((member) => [member.nodeId, member]));
-    this.#membersByRegion = groupBy(members, (member) => member.region);
+    this.#membersByRegion = Map.groupBy(members, (member) => member.region);
     this.regions = [...this.#membersByRegion.keys()].sort();
-    this.machines = [...groupBy(members, machineKeyOf).values()];
+    this.machines = [...Map.groupBy(members, machineKeyOf).values()];
     this.#machinesByMember = new Map(
       this.machines.flatMap((machine) => machine.map(({ number }) => [number, machine] as const)),
     );
@@ -238,7 +237,7 @@ export class LayoutView {
 
   #holdingOf(present: readonly number[], move: Move | undefined): Holding {
     const inRegions = (set: readonly number[]): RegionMembers =>
-      groupBy(set, (number) => this.#regionOf(number));
+      Map.groupBy(set, (number) => this.#regionOf(number));
     const holders = this.#joined(present, move?.replicas);
     const counted = move?.step === "both" ? [present, move.replicas] : [present];
     return {

@@ -1,5 +1,4 @@
 /** Tells which members are the cores of one host. */
-import { groupBy } from "./group-by.js";
 import type { Member } from "./layout.js";
 
 /** The name of the host if the node runs on one of its cores, as `web` for `web-core-2`. Otherwise the node's own id. */
@@ -17,7 +16,7 @@ export function machineKeyOf({ host, nodeId }: Pick<Member, "host" | "nodeId">):
 
 /** Takes one node of each host before a second one of any. The cores of a host fail together, and would use up all attempts. */
 export function hostsInTurn<Node>(nodes: readonly Node[], hostOf: (node: Node) => string): Node[] {
-  return [...groupBy(nodes, hostOf).values()]
+  return [...Map.groupBy(nodes, hostOf).values()]
     .flatMap((cores) => cores.map((node, turn) => ({ node, turn })))
     .sort((left, right) => left.turn - right.turn)
     .map(({ node }) => node);

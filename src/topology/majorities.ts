@@ -1,5 +1,4 @@
 /** How many of the replicas of a partition a step of its move needs (rule 25). Each region counts by itself, and so do all together. */
-import { groupBy } from "./group-by.js";
 import type { LayoutView } from "./layout-view.js";
 
 type Test = (member: number) => boolean;
@@ -15,7 +14,7 @@ export function majorityOf(members: number): number {
 
 /** The members in each region, and all together. */
 export function groupsOf(view: LayoutView, members: readonly number[]): readonly (readonly number[])[] {
-  const byRegion = groupBy(members, (member) => view.memberByNumber(member)?.region ?? "");
+  const byRegion = Map.groupBy(members, (member) => view.memberByNumber(member)?.region ?? "");
   return [members, ...byRegion.values()];
 }
 

@@ -10,7 +10,6 @@
  * The assignment is stored in the layout, not computed from it, because minimal movement needs the one before (as in
  * Garage). It depends on the members' numbers, regions, zones and hosts alone, not on their order.
  */
-import { groupBy } from "./group-by.js";
 import type { Layout, Member } from "./layout.js";
 import { orderByPreference } from "./preference.js";
 import { settle } from "./settle.js";
@@ -32,7 +31,7 @@ interface PlacementRequest {
 /** The replica set of each partition: by region name, then by preference. Same request, same answer, everywhere. */
 export function placeReplicas(request: PlacementRequest): number[][] {
   const replicaSets = emptySets<number>(request.partitionCount);
-  const byRegion = groupBy(request.members, (member) => member.region);
+  const byRegion = Map.groupBy(request.members, (member) => member.region);
   for (const region of [...byRegion.keys()].sort()) {
     const placed = placeRegion(byRegion.get(region) ?? [], request);
     for (const [partition, seats] of placed.entries()) {
@@ -70,13 +69,13 @@ function sharesOf({ replicas, seats }: Spread, partitionCount: number): readonly
   if (seats.every(({ capacity }) => capacity === seats[0]?.capacity)) return seats.map(() => 0);
   const capacityOf = (some: readonly Seat[]): number => some.reduce((sum, seat) => sum + seat.capacity, 0);
   const shares = new Map<Seat, number>();
-  const zones = [...groupBy(seats, ({ host }) => host.zone)];
+  const zones = [...Map.groupBy(seats, ({ host }) => host.zone)];
   const ofZones = divided(
     partitionCount * replicas,
     zones.map(([zone, some]) => ({ weight: capacityOf(some), ...bounds(zone, partitionCount) })),
   );
   for (const [at, [, inZone]] of zones.entries()) {
-    const hosts = [...groupBy(inZone, ({ host }) => host)];
+    const hosts = [...Map.groupBy(inZone, ({ host }) => host)];
     const ofHosts = divided(
       ofZones[at] ?? 0,
       hosts.map(([host, some]) => ({ weight: capacityOf(some), ...bounds(host, partitionCount) })),

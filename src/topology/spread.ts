@@ -7,7 +7,6 @@
  * zones, so the bounds form a tree: any partial choice that passes `mayAdd` can be completed, and `settle` may reason
  * about exchanges one at a time (see there).
  */
-import { groupBy } from "./group-by.js";
 import type { Member } from "./layout.js";
 
 /** A zone of one region. */
@@ -108,13 +107,13 @@ interface BoundedZone {
 }
 
 function boundedZones(members: readonly Member[], replicas: number): BoundedZone[] {
-  const hosts = [...groupBy(members, (member) => member.host).values()];
+  const hosts = [...Map.groupBy(members, (member) => member.host).values()];
   const hostLevel = evenLevel(
     hosts.map((nodes) => ({ least: 0, most: nodes.length })),
     replicas,
   );
-  const zones = [...groupBy(members, (member) => member.zone).values()].map((nodes) => {
-    const sizes = [...groupBy(nodes, (member) => member.host)].map(([name, { length }]) => ({
+  const zones = [...Map.groupBy(members, (member) => member.zone).values()].map((nodes) => {
+    const sizes = [...Map.groupBy(nodes, (member) => member.host)].map(([name, { length }]) => ({
       name,
       fewest: Math.min(length, hostLevel - 1),
       most: Math.min(length, hostLevel),

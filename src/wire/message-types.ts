@@ -5,6 +5,7 @@
 import protobuf, {
   type IConversionOptions,
   type INamespace,
+  type NamespaceBase,
   type Root,
   type Type,
 } from "protobufjs/light.js";
@@ -41,9 +42,22 @@ export class MessageTypes {
 
   #find(name: string): Type {
     if (this.#root === undefined) {
-      this.#root = protobuf.Root.fromJSON(this.#descriptor);
+      this.#root = new protobuf.Root();
+      this.#root.addJSON(this.#descriptor.nested ?? {});
+      admitAnyText(this.#root);
       this.#root.resolveAll();
     }
     return this.#root.lookupType(name);
+  }
+}
+
+/**
+ * protobufjs would refuse a whole message for a text that is not UTF-8, although it writes half a surrogate pair as one. The caller would get
+ * `INTERNAL` in the place of an answer. Such bytes become U+FFFD instead, and whoever checks the request can name the field.
+ */
+function admitAnyText(namespace: NamespaceBase): void {
+  for (const nested of namespace.nestedArray) {
+    if (nested instanceof protobuf.Type) nested.setOption("features", { utf8_validation: "NONE" });
+    if (nested instanceof protobuf.Namespace) admitAnyText(nested);
   }
 }

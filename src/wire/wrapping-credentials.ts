@@ -52,7 +52,7 @@ export abstract class WrappingCredentials extends ChannelCredentials {
 }
 
 /**
- * gRPC gives TLS the host as the name of the server, even if it is an IP address. RFC 6066 forbids that: Node.js 20 warns, and Node.js 26
+ * gRPC gives TLS the host as the name of the server, even if it is an IP address. RFC 6066 forbids that, and Node.js
  * makes no connection. gRPC has no option against it, but it calls `tls.connect` before it returns. So that function is replaced for the
  * moment of this call, in which no other code runs. Without a name, Node.js checks the certificate against the host, which gRPC gives too.
  */

@@ -223,7 +223,7 @@ describe("atoll bench run", () => {
     const store = createServer((socket) => {
       const reader = new RespReader();
       socket.on("error", () => {});
-      socket.on("data", (chunk) => {
+      socket.on("data", (chunk: Buffer) => {
         for (const command of reader.push(chunk)) {
           if (Array.isArray(command) && String(command[0]) === "SET" && !child.killed) child.kill("SIGINT");
           socket.write("+OK\r\n");

@@ -4,6 +4,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { describe, expect, it } from "vitest";
 import { z } from "zod";
+import manifest from "../../package.json" with { type: "json" };
 import { atoll, failureIn, MAIN } from "./cli-fixture.js";
 import { ANY_PORTS, NodeProcess, temporaryFolder } from "./support/node-process.js";
 
@@ -92,10 +93,10 @@ describe("atoll", () => {
   });
 });
 
-describe("options of Node.js", () => {
-  const ANY_PORT = "127.0.0.1:0";
-  const PORTS = ["--client", ANY_PORT, "--peer", ANY_PORT, "--admin", ANY_PORT];
+const ANY_PORT = "127.0.0.1:0";
+const PORTS = ["--client", ANY_PORT, "--peer", ANY_PORT, "--admin", ANY_PORT];
 
+describe("options of Node.js", () => {
   it("may switch off the warnings that the command switches off, too", async () => {
     const { code, stderr } = await atoll(["--version"], { execArgv: ["--no-deprecation"] });
     expect([code, stderr]).toEqual([0, ""]);
@@ -121,6 +122,21 @@ describe("options of Node.js", () => {
   });
 });
 
+describe("a version of Node.js", () => {
+  it("that is older than the package asks for is named before a node makes its folder", async () => {
+    const oldest = Number(/\d+/.exec(manifest.engines.node));
+    const older = `Object.defineProperty(process.versions, "node", { value: "${oldest - 1}.9.0" })`;
+    const data = join(temporaryFolder(), "data");
+    const execArgv = ["--import", `data:text/javascript,${encodeURIComponent(older)}`];
+    const outcome = await atoll(["start", "--data", data, ...PORTS, "--json"], { execArgv });
+    expect([outcome.code, failureIn(outcome).code]).toEqual([1, "FAILED"]);
+    expect(failureIn(outcome).message).toContain(
+      `needs Node.js ${oldest} or newer, and this is ${oldest - 1}.9.0`,
+    );
+    expect(existsSync(data)).toBe(false);
+  });
+});
+
 describe.runIf(process.platform === "linux")("the system", () => {
   /** Runs a command after a line of the shell, in which `$2` is an empty folder. */
   function after(line: string, verb: string) {
@@ -136,10 +152,9 @@ describe.runIf(process.platform === "linux")("the system", () => {
     ]);
   });
 
-  it("is named as the cause if it gives too little address space", () => {
+  it("may give less address space than WebAssembly would reserve", () => {
     const { status, stderr } = after("ulimit -v 8000000", "get --help");
-    // Node.js 26 adapts to the limit by itself.
-    expect(`${status} ${stderr}`).toMatch(/^0 $|^1 error: the process may not reserve the address space/);
+    expect([status, stderr]).toEqual([0, ""]);
   });
 });
 

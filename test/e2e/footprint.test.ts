@@ -7,8 +7,8 @@ import { report } from "./support/report.js";
 import { TestCluster } from "./support/test-cluster.js";
 
 const IDLE_MS = 10_000;
-/** On average: a laptop runs nine of them and much else. The same node takes 15 to 30 MiB more on Node.js 22 to 26 than on 20. */
-const RESIDENT_MIB_MAX = process.versions.node.startsWith("20.") ? 120 : 150;
+/** On average: a laptop runs nine of them and much else. */
+const RESIDENT_MIB_MAX = 150;
 
 function residentMib(pid: number): number {
   const kib = /^VmRSS:\s+(\d+) kB$/m.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1];

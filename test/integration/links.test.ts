@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, describe, expect, it } from "vitest";
 import { UNSHAPED } from "../../cluster/regions.js";
 import { A_TO_B, B_TO_A, LinkedPair, pause, Received, until } from "./links-fixture.js";
@@ -15,7 +15,7 @@ describe("bytes", () => {
     pair = await LinkedPair.create({ delayMs: 3, jitterFraction: 1, bitsPerSecond: 400_000_000 });
     const sizes = fc.array(fc.integer({ min: 1, max: 40_000 }), { minLength: 1, maxLength: 30 });
     await fc.assert(
-      fc.asyncProperty(sizes, sizes, async (there, back) => {
+      fc.property(sizes, sizes, async (there, back) => {
         const { a, b } = await pair.open();
         const atA = new Received(a);
         const atB = new Received(b);

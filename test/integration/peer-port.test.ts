@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { connect, createServer, type Server as TcpServer } from "node:net";
 import { Server, ServerCredentials, status } from "@grpc/grpc-js";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { type peer, peerService } from "../../src/wire/index.js";
 import { mesh, TestNode, until } from "../unit/runtime/node/grpc/grpc-test-node.js";
@@ -48,7 +48,10 @@ describe("a stranger on the peer port", () => {
       "\x16\x03\x01\x02\x00\x01\x00\x01\xfc",
       "\0".repeat(5_000),
     ];
-    const samples = fc.sample(fc.uint8Array({ minLength: 1, maxLength: 2_000 }), { numRuns: 20, seed: 1 });
+    const samples = await fc.sample(fc.uint8Array({ minLength: 1, maxLength: 2_000 }), {
+      numRuns: 20,
+      seed: 1,
+    });
     const openings = [...garbage.map((text) => Buffer.from(text, "latin1")), ...samples.map(Buffer.from)];
     for (const preface of ["", HTTP2_PREFACE]) {
       for (const bytes of openings) {

@@ -1,5 +1,5 @@
 /** Pipelines over real gRPC, with a fake node behind the server: what holds for every client, however it behaves. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { actorOf, VersionVector } from "../../src/causality/index.js";
 import {
@@ -161,7 +161,7 @@ describe("a frame that is malformed ends its pipeline, and harms nobody else", (
       .uint8Array({ maxLength: 64 })
       .map((bytes) => Buffer.from([...good.subarray(0, 1), ...bytes]));
     await fc.assert(
-      fc.asyncProperty(fc.oneof(mutated, random), async (frame) => {
+      fc.property(fc.oneof(mutated, random), async (frame) => {
         const pipeline = RawPipeline.open(fixture);
         pipeline.sendRaw(frame);
         const end = await pipeline.finish();

@@ -201,6 +201,11 @@ describe("the admin port", () => {
     };
     expect(sample('atoll_request_duration_seconds_count{method="Get",outcome="ok"}')).toBe(1);
     expect(sample('atoll_request_duration_seconds_count{method="Get",outcome="bad_request"}')).toBe(1);
+    // The buckets, the sum and the count of each histogram stand together.
+    const lines = text.matchAll(/^atoll_request_duration_seconds_\w+\{.*(method=.*)\}/gm);
+    const labels = Array.from(lines, ([, each]) => each);
+    expect(labels).toContain('method="Get",outcome="bad_request"');
+    expect(labels.filter((each, at) => each !== labels[at - 1])).toEqual([...new Set(labels)]);
     expect(sample("atoll_hints_created_total")).toBe(41);
     expect(sample("atoll_batch_get_items_total")).toBe(2);
     expect(sample("atoll_scan_rows_total")).toBe(0);

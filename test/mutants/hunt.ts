@@ -77,7 +77,7 @@ export class Hunt {
   }
 
   async #firstBreach(copy: SourceCopy, fault: string | undefined): Promise<Breach | undefined> {
-    for (let first = 1; first <= this.#seeds; ) {
+    for (let first = 1; first <= this.#seeds;) {
       const breach = await sweep(copy, { first, last: this.#seeds }, this.#signal, fault);
       if (breach === undefined || (await this.#ownBreach(breach.seed)) === undefined) return breach;
       first = breach.seed + 1;

@@ -15,7 +15,7 @@ const JOINED = {
   packages: "external",
   platform: "node",
   format: "esm",
-  target: "node20",
+  target: "node26",
   logLevel: "error",
 } as const;
 

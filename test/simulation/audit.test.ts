@@ -91,7 +91,7 @@ describe("rows that a disk lost while its clock stayed", () => {
     const cluster = filled(200, { partitions: 1 });
     const digest = cluster.digests()[0];
     betray(cluster, "eu-1", (disk) => {
-      for (let left = 1; left > 0; ) left = disk.loseTable(isRow);
+      for (let left = 1; left > 0;) left = disk.loseTable(isRow);
     });
     expectHealed(cluster);
     expect(cluster.digests()).toEqual([digest, digest, digest]);

@@ -9,7 +9,7 @@ import {
   type LayoutMember,
   type LayoutReport,
 } from "../../client/index.js";
-import { groupBy, machineKeyOf, withBytesLacking } from "../../topology/index.js";
+import { machineKeyOf, withBytesLacking } from "../../topology/index.js";
 import type { EndpointOptions } from "../client-options.js";
 import { confirmRemoval, requireTerminal } from "../confirm-removal.js";
 import { nodesNamed } from "./layout-edits.js";
@@ -146,7 +146,7 @@ function partitionsTakenOver(layout: LayoutReport, gone: readonly string[]): Rea
   const { members, moves, partitionCount, replicasPerRegion } = layout;
   const taken = new Map<string, number>();
   // A removal ends the moves, so a partition counts neither for a node that still gets it nor for one that has handed it over.
-  const passing = groupBy(
+  const passing = Map.groupBy(
     moves.flatMap(({ from, step, to }) => (step === "leave" ? from : to)),
     (nodeId) => nodeId,
   );
@@ -159,7 +159,7 @@ function partitionsTakenOver(layout: LayoutReport, gone: readonly string[]): Rea
     const ofZone = staying.filter(({ zone }) => zone === dead.zone);
     const zones = new Set(staying.map(({ zone }) => zone));
     const takers = zones.size === replicasPerRegion && ofZone.length > 0 ? ofZone : staying;
-    const hosts = [...groupBy(takers, machineKeyOf).values()];
+    const hosts = [...Map.groupBy(takers, machineKeyOf).values()];
     for (let left = heldBy(dead); left > 0; left--) {
       const lacking = hosts.filter(
         (cores) => cores.reduce((sum, core) => sum + heldBy(core), 0) < partitionCount,

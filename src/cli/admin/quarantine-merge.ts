@@ -2,7 +2,6 @@
  * Makes one list of the quarantines of nodes that were removed together. They have many of the same writes, and some may have missed the
  * last ones. So each write comes once, and none comes that one of the nodes knows to be replaced.
  */
-import { groupBy } from "../../topology/index.js";
 import { type QuarantinedWrite, quarantinedWrites } from "./quarantine-lines.js";
 
 /** What one file says of one partition. */
@@ -66,7 +65,7 @@ function merged(parts: readonly Part[]): Iterable<QuarantinedWrite> {
     const other = kept.get(id);
     if (other === undefined || isLater(write, other)) kept.set(id, write);
   }
-  return [...groupBy([...kept.values()], rowOf).values()].flat();
+  return [...Map.groupBy([...kept.values()], rowOf).values()].flat();
 }
 
 /**

@@ -1,7 +1,7 @@
 /** Makes authorities, and certificates of nodes and clients that they sign. */
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import { isIPv4, isIPv6 } from "node:net";
-// In Node.js 20, `toLegacyObject` leaves TLS unusable for the whole process, unless this module was loaded before.
+// `toLegacyObject` leaves TLS unusable for the whole process, unless this module was loaded before.
 import "node:tls";
 import { generate } from "selfsigned";
 import { usageError } from "../failure.js";

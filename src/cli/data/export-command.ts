@@ -277,7 +277,7 @@ async function readWithinLimits(
   waits: LimitWaits,
 ): Promise<readonly ListedRead[]> {
   const done: ListedRead[] = [];
-  for (let pending = keys; ; ) {
+  for (let pending = keys; ;) {
     const heldUp: ListedKey[] = [];
     let refusal: AtollError | undefined;
     for (const listed of await readAll(bucket, pending))

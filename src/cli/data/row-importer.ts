@@ -183,7 +183,7 @@ export class RowImporter {
   /** Until each row is written or has failed. Resolves with the characters of the rows that have not failed, and never rejects. */
   async #write(rows: Batch["rows"]): Promise<number> {
     let delivered = 0;
-    for (let pending = rows; pending.length > 0; ) {
+    for (let pending = rows; pending.length > 0;) {
       const heldUp: Batch["rows"] = [];
       let refusal: AtollError | undefined;
       let isTooMuch = false;

@@ -20,7 +20,10 @@ export function tuneCollector(): void {
   setFlagsFromString("--no-allocation-site-pretenuring");
   // So little survives in the young generation that waking other threads for it costs more than they save.
   setFlagsFromString("--no-parallel-scavenge");
-  for (const flag of flagsForBuffers(Number.parseInt(process.versions.node, 10))) setFlagsFromString(flag);
+  // V8 would begin a full collection whenever 64 MB of buffers have piled up, whatever room `HeapGrowth` gives. It complains on stderr
+  // of a flag that it does not know, and later versions may lack this one.
+  if (process.versions.node.startsWith("26."))
+    setFlagsFromString("--external-memory-accounted-in-global-limit");
   const growth = new HeapGrowth(
     (percent) => setFlagsFromString(`--heap-growing-percent=${percent}`),
     () => getHeapStatistics().used_heap_size,
@@ -29,20 +32,6 @@ export function tuneCollector(): void {
   new PerformanceObserver((list) => {
     for (const entry of list.getEntries()) growth.noteCollection(entry.startTime, isFull(entry));
   }).observe({ entryTypes: ["gc"] });
-}
-
-/**
- * Since Node.js 24, V8 begins a full collection whenever 64 MB of buffers have piled up, whatever room `HeapGrowth` gives. These flags make
- * it treat buffers as earlier versions do. V8 complains on stderr of a flag that it does not know, so each one goes only to versions that have it.
- *
- * @param major the version of Node.js
- */
-function flagsForBuffers(major: number): string[] {
-  return [
-    ...(major >= 24 && major <= 26 ? ["--external-memory-accounted-in-global-limit"] : []),
-    // From this follows how many young buffers pile up before they are collected.
-    ...(major === 24 ? ["--scavenger-max-new-space-capacity-mb=8"] : []),
-  ];
 }
 
 /**

@@ -201,7 +201,7 @@ export class PartitionReads {
       if (head instanceof AtollError) return withAddress(head, address, this.#ownExpiry);
       await sink.begin(momentOf(head.frame));
       let rowsTotal = 0;
-      for (let message = head; ; ) {
+      for (let message = head; ;) {
         const { frame, isLast, runs } = message;
         for (const { rows } of runs) rowsTotal += rows;
         if (runs.length > 0) await sink.take(frame, runs);

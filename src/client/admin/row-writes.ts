@@ -108,7 +108,7 @@ async function writeInRounds(
   let pending = writes;
   /** They may have been sent before. */
   const inDoubt = new Set(isRepeated ? writes : []);
-  for (let round = 1; pending.length > 0; ) {
+  for (let round = 1; pending.length > 0;) {
     const terms = dispatcher.terms({ consistency: "LOCAL_QUORUM", timeoutMs, signal }, undefined);
     let failure: AtollError | undefined;
     const failed: RowWrite[] = [];

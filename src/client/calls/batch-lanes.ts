@@ -2,7 +2,6 @@
  * Decides when each request of a batch is sent. A write at a silent node may stay out until its deadline, so each node has a
  * lane with its share of the requests in flight, and what waits for a node that fails is given to the others.
  */
-import { groupBy } from "../../topology/index.js";
 import type { NodeHandle } from "../routing/node-handle.js";
 
 /** So many requests are in flight. As many again may be out at nodes that are avoided by now. */
@@ -53,7 +52,7 @@ export async function inLanes<Item, Chunk extends Routed<Item>>(
 
 /** The width of a lane follows its part of the batch. */
 function lanesOf<Chunk extends Routed<unknown>>(chunks: readonly Chunk[]): Lane<Chunk>[] {
-  return [...groupBy(chunks, ({ node }) => node)].map(([node, waiting]) => ({
+  return [...Map.groupBy(chunks, ({ node }) => node)].map(([node, waiting]) => ({
     node,
     isLastResort: node?.isAvoided === true,
     width: Math.ceil((CHUNKS_IN_FLIGHT_MAX * waiting.length) / chunks.length),

@@ -6,14 +6,7 @@ import { givenText } from "./given.js";
 
 /** How many replicas a call waits for. Every replica gets every write; the level only says which ones to wait for. */
 export type ConsistencyLevel =
-  | "ONE"
-  | "TWO"
-  | "THREE"
-  | "LOCAL_ONE"
-  | "LOCAL_QUORUM"
-  | "QUORUM"
-  | "EACH_QUORUM"
-  | "ALL";
+  "ONE" | "TWO" | "THREE" | "LOCAL_ONE" | "LOCAL_QUORUM" | "QUORUM" | "EACH_QUORUM" | "ALL";
 
 /** A named level, or a number of replicas in any regions. */
 export type Consistency = ConsistencyLevel | number;

@@ -17,8 +17,7 @@ import { flagSet } from "./operations.js";
 
 /** What a change says about a flag. `deleted`: it is off. */
 export type FlagShown =
-  | { readonly kind: "put"; readonly value: true }
-  | { readonly kind: "deleted"; readonly value: false };
+  { readonly kind: "put"; readonly value: true } | { readonly kind: "deleted"; readonly value: false };
 
 /**
  * A bucket of flags. A flag that was never enabled is off. If one region enables a flag while another disables it, and

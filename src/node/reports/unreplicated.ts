@@ -25,7 +25,6 @@ import { type Delta, decodeRowKey, isReceipt, type LogEntry, type RowKey } from 
 import type { LiveDot, Payload } from "../../crdt/index.js";
 import type { PartitionReplica } from "../../replica/index.js";
 import { knob, StoreError } from "../../runtime/index.js";
-import { groupBy } from "../../topology/index.js";
 import type { StartedNode } from "../node.js";
 import type { UnreplicatedWrite } from "../node-api.js";
 
@@ -86,7 +85,7 @@ function unsharedCopies(node: StartedNode, isAll: boolean): Map<number, Unreplic
       ([id, delta]) => !replaced.has(id) && !isReceipt(delta.rowKey) && isCopyNeeded(node, delta, isAll),
     )
     .map(([, delta]) => writeOf(delta.partition, delta.rowKey, delta, delta.hlc, stateOf(delta.payload)));
-  return groupBy(writes, ({ partition }) => partition);
+  return Map.groupBy(writes, ({ partition }) => partition);
 }
 
 /** If this node has become a replica and has applied the write, its rows tell what has become of it. */

@@ -15,6 +15,7 @@ import { copyAside, createDurably, flushFiles } from "./durable-files.js";
 import { FolderHistory } from "./folder-history.js";
 import { FolderLock } from "./folder-lock.js";
 import { checkRoom, freeIn, hasRoom, lackBesideRoom, roomToMerge, roomToOpen } from "./free-space.js";
+import type { LevelDatabase } from "./level/level-database.js";
 import { toStoreError } from "./level/level-error.js";
 import { findLogDamage } from "./level/level-log.js";
 import {
@@ -362,7 +363,7 @@ export class NodeDisk implements Disk {
     let endWatch: (() => void) | undefined;
     const store = await new Promise<LevelStore | StoreError>((resolve) => {
       LevelStore.open(
-        database,
+        database as LevelDatabase,
         (error, opened) => resolve(opened ?? error ?? new StoreError("IO", "the store did not open")),
         {
           corrupt: () => this.#markRepairDue(),

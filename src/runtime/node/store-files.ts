@@ -45,7 +45,7 @@ export async function* readInPieces(path: string, pieceBytes: number): AsyncGene
   let file: FileHandle | undefined;
   try {
     file = await open(path, "r");
-    for (let isLast = false; !isLast; ) {
+    for (let isLast = false; !isLast;) {
       const piece = await fill(Buffer.allocUnsafe(pieceBytes), file);
       isLast = piece.length < pieceBytes;
       yield piece;

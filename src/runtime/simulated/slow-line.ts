@@ -61,7 +61,7 @@ export class SlowLine {
 
   /** What one link leaves of its share goes to the others. */
   #tick(): void {
-    for (let leftBytes = this.#bytesOfTick; leftBytes > 0; ) {
+    for (let leftBytes = this.#bytesOfTick; leftBytes > 0;) {
       const users = [...this.#queues.keys()].filter(({ isBlocked }) => !isBlocked);
       if (users.length === 0) return;
       const share = Math.ceil(leftBytes / users.length);

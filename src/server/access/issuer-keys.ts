@@ -2,7 +2,7 @@
  * The public keys of the issuer of JSON Web Tokens. Their file is read every second, because a key that has leaked must be revocable
  * without a restart, also for streams that are open.
  */
-import { createPublicKey, type JsonWebKey, type KeyObject } from "node:crypto";
+import { createPublicKey, type KeyObject, type webcrypto } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import type { JWTVerifyGetKey } from "jose";
 import * as z from "zod";
@@ -97,7 +97,7 @@ async function keysIn(text: string, path: string): Promise<Keys> {
   throw new Error(`${path} holds no public key, neither as a JSON Web Key Set nor in PEM`);
 }
 
-function entriesOfSet(text: string): readonly JsonWebKey[] {
+function entriesOfSet(text: string): readonly webcrypto.JsonWebKey[] {
   try {
     return KEY_SET.parse(JSON.parse(text)).keys;
   } catch {

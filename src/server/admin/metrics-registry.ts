@@ -2,8 +2,8 @@
  * The metrics in the form of the Prometheus library, loaded at the first scrape (see `metrics.ts`). Counts are read
  * from the node at each scrape. No key is ever a label.
  */
-import type { IntervalHistogram } from "node:perf_hooks";
-import { AggregatorRegistry, Counter, Gauge, Registry } from "prom-client";
+import type { ELDHistogram } from "node:perf_hooks";
+import { Counter, Gauge, type Metric, type MetricValueWithName, Registry } from "@prometheus-io/client";
 import { NO_COUNTS, type NodeStatus } from "../../node/index.js";
 import { COUNTER_HELP, LAG_BOUNDS_MS } from "../../replication/index.js";
 import { hostIdOf, viewOf } from "../../topology/index.js";
@@ -44,18 +44,13 @@ export class MetricsRegistry {
   readonly #registry = new Registry();
   readonly #node: HostedNode;
   readonly #counts: RequestCounts;
-  readonly #eventLoop: IntervalHistogram;
+  readonly #eventLoop: ELDHistogram;
   readonly #counters = new Map<string, Counter>();
   readonly #subscriptions: SubscriptionGauges;
   /** The status is made once for each scrape, because it looks at every partition and many metrics read it. */
   #status: NodeStatus;
 
-  constructor(
-    node: HostedNode,
-    counts: RequestCounts,
-    eventLoop: IntervalHistogram,
-    eventLoopSampleMs: number,
-  ) {
+  constructor(node: HostedNode, counts: RequestCounts, eventLoop: ELDHistogram, eventLoopSampleMs: number) {
     this.#node = node;
     this.#status = node.status();
     const scraped = {
@@ -168,7 +163,7 @@ export class MetricsRegistry {
       labels,
       value: count,
     }));
-    return AggregatorRegistry.aggregate([[{ name, help, type: "counter", aggregator: "sum", values }]]);
+    return registryOf({ name, help, type: "counter", values });
   }
 
   /** Of writes as they arrive, by the region that they were written in and this one. */
@@ -188,15 +183,14 @@ export class MetricsRegistry {
         { metricName: `${name}_count`, labels, value: count },
       ];
     });
-    return AggregatorRegistry.aggregate([[{ name, help, type: "histogram", aggregator: "sum", values }]]);
+    return registryOf({ name, help, type: "histogram", values });
   }
 
-  /** The library takes ready-made values where it aggregates what several processes counted. */
   #requests(): Registry {
     const name = "atoll_request_duration_seconds";
     const help = "From the arrival of a request to its answer, by method and outcome.";
     const values = this.#counts.durations.values(name);
-    return AggregatorRegistry.aggregate([[{ name, help, type: "histogram", aggregator: "sum", values }]]);
+    return registryOf({ name, help, type: "histogram", values });
   }
 
   #counterOf(name: string): Counter {
@@ -301,7 +295,7 @@ export class MetricsRegistry {
       help,
       labelNames: PEER_LABELS,
       registers: [this.#registry],
-      collect(this: Counter | Gauge) {
+      collect(this: Counter<string> | Gauge<string>) {
         this.reset();
         for (const peer of peers()) this.inc(labelsOf(peer), read(peer));
       },
@@ -380,4 +374,21 @@ function labelsOf({ nodeId, region }: Peer): Record<(typeof PEER_LABELS)[number]
 /** What Node measures is the time between two samples, which is the period when nothing is late. */
 function lagSecondsOf(betweenSamplesNs: number, sampleMs: number): number {
   return Math.max(0, betweenSamplesNs / NANOSECONDS - sampleMs / 1_000);
+}
+
+interface CountedMetric {
+  readonly name: string;
+  readonly help: string;
+  readonly type: "counter" | "histogram";
+  readonly values: readonly MetricValueWithName<string>[];
+}
+
+/**
+ * Has the library print values that were counted elsewhere, in their order. It only calls `get` for that. Its aggregation would take them,
+ * too, but it parts the buckets of a histogram from their sum and count, which scrapers expect together.
+ */
+function registryOf(metric: CountedMetric): Registry {
+  const registry = new Registry();
+  registry.registerMetric({ name: metric.name, get: async () => metric } as unknown as Metric);
+  return registry;
 }

@@ -3,7 +3,7 @@
  * the event loop are measured from the start, but the Prometheus library is loaded at the first scrape: most local
  * clusters are never scraped.
  */
-import { type IntervalHistogram, monitorEventLoopDelay } from "node:perf_hooks";
+import { type ELDHistogram, monitorEventLoopDelay } from "node:perf_hooks";
 import type { Certificates } from "../config/certificates.js";
 import type { DiskWatch } from "../host/disk-watch.js";
 import type { HostedNode } from "../host/node-host.js";
@@ -35,7 +35,7 @@ export class ServerMetrics {
   readonly #surroundings: Surroundings;
   readonly #durations = new RequestDurations();
   readonly #traffic: TrafficMeter;
-  readonly #eventLoop: IntervalHistogram = monitorEventLoopDelay({ resolution: EVENT_LOOP_SAMPLE_MS });
+  readonly #eventLoop: ELDHistogram = monitorEventLoopDelay({ resolution: EVENT_LOOP_SAMPLE_MS });
   readonly #items: Record<string, number> = { scan_rows: 0, batch_get_items: 0, batch_write_items: 0 };
   readonly #layoutTimer: NodeJS.Timeout;
   #registry: Promise<MetricsRegistry> | undefined;

@@ -1,5 +1,5 @@
 /** The progress of a change of the layout as metrics. All are 0 while nothing moves, and what is unknown has no series. */
-import { Gauge, type Registry } from "prom-client";
+import { Gauge, type Registry } from "@prometheus-io/client";
 import { awaitedMembers, viewOf } from "../../topology/index.js";
 import type { HostedNode } from "../host/node-host.js";
 import type { MoveMeter, MoveProgress } from "./move-meter.js";

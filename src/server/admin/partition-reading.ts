@@ -100,7 +100,7 @@ async function sendAll(
   // It holds one message after the other: each has gone out before the next one begins.
   const message = new ByteWriter(MESSAGE_BYTES);
   let sentAtMs = performance.now();
-  for (let rowsTotal = 0; !stream.cancelled; ) {
+  for (let rowsTotal = 0; !stream.cancelled;) {
     const page = await turns.run(() => new Promise<PartitionPage | Failure>((done) => read.next(done)));
     if (stream.cancelled) return undefined;
     if (page.kind === "failed") return page;

@@ -2,7 +2,7 @@
  * The partitions of the whole cluster that this node cannot serve, as metrics. A partition whose replicas are all down has no node
  * of its own that could report it, so every node counts all partitions.
  */
-import { Gauge, type Registry } from "prom-client";
+import { Gauge, type Registry } from "@prometheus-io/client";
 import { type LayoutView, viewOf } from "../../topology/index.js";
 import type { HostedNode } from "../host/node-host.js";
 

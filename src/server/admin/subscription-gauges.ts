@@ -3,7 +3,7 @@
  * depend on a single node. If the rows are too many or cannot be read in time, the last subscriptions have no value, and
  * a gauge says so.
  */
-import { Gauge, type Registry } from "prom-client";
+import { Gauge, type Registry } from "@prometheus-io/client";
 import {
   afterRowKey,
   decodeRowKey,
@@ -32,13 +32,13 @@ const NOTHING = Buffer.alloc(0);
 
 export class SubscriptionGauges {
   readonly #node: Pick<HostedNode, "layout" | "present">;
-  readonly #lag: Gauge;
-  readonly #consumers: Gauge;
-  readonly #resyncs: Gauge;
+  readonly #lag: Gauge<"subscription">;
+  readonly #consumers: Gauge<"subscription">;
+  readonly #resyncs: Gauge<"subscription">;
   readonly #incomplete: Gauge;
 
   constructor(node: Pick<HostedNode, "layout" | "present">, registry: Registry) {
-    const labelled = { labelNames: ["subscription"], registers: [registry] };
+    const labelled = { labelNames: ["subscription"] as const, registers: [registry] };
     this.#node = node;
     this.#lag = new Gauge({
       ...labelled,

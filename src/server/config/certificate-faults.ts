@@ -126,7 +126,7 @@ function lowestOf(authorities: readonly X509Certificate[]): readonly X509Certifi
 function endAbove(lowest: X509Certificate | undefined, authorities: readonly X509Certificate[]): number {
   const left = new Set(authorities);
   const path: number[] = [];
-  for (let signed = lowest; signed !== undefined; ) {
+  for (let signed = lowest; signed !== undefined;) {
     const issuers = [...left].filter((each) => signed?.checkIssued(each));
     for (const issuer of issuers) left.delete(issuer);
     signed = issuers.toSorted((one, other) => endOf(other) - endOf(one))[0];
@@ -212,7 +212,7 @@ function distrustOf(
   // TLS takes a certificate that has signed itself as it is, also if it may sign no other one.
   if (own.issuer === own.subject && trusted.some(({ raw }) => raw.equals(own.raw))) return undefined;
   const left = new Set([...trusted, ...chain]);
-  for (let signed = own; ; ) {
+  for (let signed = own; ;) {
     const name = inOneLine(signed.issuer);
     const issuers = [...left].filter((each) => signed.checkIssued(each));
     const issuer = issuers.find((each) => isValid(each, nowMs)) ?? issuers[0];

@@ -2,15 +2,9 @@
 
 /** Something that happens at most once, and can be waited for. */
 export class Signal<Value> {
-  readonly fired: Promise<Value>;
-  #resolve: (value: Value) => void = () => {};
+  readonly #firing = Promise.withResolvers<Value>();
+  readonly fired: Promise<Value> = this.#firing.promise;
   #isFired = false;
-
-  constructor() {
-    this.fired = new Promise((resolve) => {
-      this.#resolve = resolve;
-    });
-  }
 
   get isFired(): boolean {
     return this.#isFired;
@@ -19,7 +13,7 @@ export class Signal<Value> {
   /** The first call counts. */
   fire(value: Value): void {
     this.#isFired = true;
-    this.#resolve(value);
+    this.#firing.resolve(value);
   }
 }
 

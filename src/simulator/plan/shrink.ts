@@ -36,7 +36,7 @@ class Shrinker {
   }
 
   shrink(): Shrunken {
-    for (let size = Number.POSITIVE_INFINITY; sizeOf(this.#best) < size; ) {
+    for (let size = Number.POSITIVE_INFINITY; sizeOf(this.#best) < size;) {
       size = sizeOf(this.#best);
       this.#dropActions();
       this.#simplify();

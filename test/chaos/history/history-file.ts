@@ -33,7 +33,7 @@ export class HistoryWriter implements LineSink {
   flush(): void {
     const bytes = Buffer.from(this.#buffer);
     this.#buffer = "";
-    for (let at = 0; at < bytes.length; ) at += writeSync(this.#file, bytes, at);
+    for (let at = 0; at < bytes.length;) at += writeSync(this.#file, bytes, at);
   }
 
   close(): void {

@@ -43,6 +43,7 @@ async function buildIn(folder: string): Promise<void> {
   const parts = ["src", "cluster", "bench", "proto", "package.json"];
   await run("git", ["archive", "--output", archive, RELEASED, ...parts], { cwd: ROOT });
   await run("tar", ["-xf", archive], { cwd: folder });
+  // It runs with today's packages. `prom-client` is a development dependency for its sake alone.
   await symlink(join(ROOT, "node_modules"), join(folder, "node_modules"));
   await strip(folder, ["src", "cluster", "bench"]);
   await mkdir(join(folder, "built"));

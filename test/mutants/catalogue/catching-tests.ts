@@ -640,6 +640,8 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "first-release-counts-as-guarded": { file: "test/unit/server/admin/status/cluster-reports.test.ts" },
   "emptied-nodes-confirm-no-users": { file: "test/simulation/access.test.ts" },
   "leaver-takes-changes-of-users": { file: "test/simulation/access.test.ts" },
+  "message-refused-for-one-text": { file: "test/unit/wire/message-types.test.ts" },
+  "histogram-in-pieces": { file: "test/integration/server-ports.test.ts" },
   "own-rows-end-with-the-batch": { file: "test/unit/replication/catch-up/catch-up.test.ts" },
   "touched-rows-cut-without-the-page": { file: "test/unit/replica/range-view.test.ts" },
   "oldest-actor-dropped-silently": { file: "test/unit/replica/forgotten-actors.test.ts" },

@@ -291,6 +291,25 @@ export const RUNNING: readonly Mutant[] = [
     ],
   },
   {
+    name: "message-refused-for-one-text",
+    rule: "calls",
+    why: "the texts of a message are UTF-8",
+    edits: [{ file: "src/wire/message-types.ts", find: "admitAnyText(this.#root);", replace: "" }],
+  },
+  {
+    name: "histogram-in-pieces",
+    rule: "metrics",
+    why: "the order of the lines does not matter to a scraper",
+    edits: [
+      {
+        file: "src/server/admin/metrics-registry.ts",
+        find: "this.#counts.durations.values(name);",
+        replace:
+          "this.#counts.durations.values(name).sort((a, b) => a.metricName.localeCompare(b.metricName));",
+      },
+    ],
+  },
+  {
     name: "address-as-server-name",
     rule: "links",
     why: "TLS takes any host as the name of the server",

@@ -44,7 +44,7 @@ export async function thatCompile(
   signal: AbortSignal,
 ): Promise<Drawn[]> {
   const compiling: Drawn[] = [];
-  for (let at = 0; at < mistakes.length && compiling.length < count; ) {
+  for (let at = 0; at < mistakes.length && compiling.length < count;) {
     // As many again, since every third or so does not compile.
     const tried = mistakes.slice(at, at + 2 * (count - compiling.length));
     at += tried.length;

@@ -153,7 +153,7 @@ class Disaster implements Stage {
   /** Waits until the first moment at which all members are ready, if that comes soon. Returns false if the cluster needs a backup. */
   #recover(): boolean {
     if (!this.#removeAllDead()) return false;
-    for (const endMs = this.scene.nowMs + RECOVERY_MS; !this.scene.isAllReady && this.scene.nowMs < endMs; )
+    for (const endMs = this.scene.nowMs + RECOVERY_MS; !this.scene.isAllReady && this.scene.nowMs < endMs;)
       this.writeFor(WRITE_EVERY_MS);
     return this.scene.living.length > 0;
   }
@@ -229,7 +229,7 @@ class Disaster implements Stage {
 
   #letRowsSpread(): void {
     const latestMs = this.scene.nowMs + READY_WITHIN_MS;
-    for (let endMs = this.scene.nowMs + SPREAD_MS; this.scene.nowMs < Math.min(endMs, latestMs); ) {
+    for (let endMs = this.scene.nowMs + SPREAD_MS; this.scene.nowMs < Math.min(endMs, latestMs);) {
       const announced = this.#cluster.total("rows_announced");
       this.operator.runFor(1_000);
       if (this.#cluster.total("rows_announced") > announced) endMs = this.scene.nowMs + SPREAD_MS;

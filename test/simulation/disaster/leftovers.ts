@@ -10,7 +10,7 @@ const WORK = ["audit_mismatches", "catch_up_sessions", "deltas_sent", "rows_anno
 
 export function checkLeftovers(scene: Scene): void {
   const { cluster, living } = scene;
-  for (const endMs = scene.nowMs + CLEARED_WITHIN_MS; ; ) {
+  for (const endMs = scene.nowMs + CLEARED_WITHIN_MS; ;) {
     const before = WORK.map((name) => cluster.total(name));
     cluster.runFor(QUIET_MS);
     const left = [

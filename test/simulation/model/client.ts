@@ -90,7 +90,7 @@ export class Client {
       ),
     );
     const rows: PageRow[] = [];
-    for (let isEnd = false; !isEnd; ) {
+    for (let isEnd = false; !isEnd;) {
       const results: (ScanPage | Failure)[] = [];
       scan.next(pageSize, (result) => results.push(result));
       while (asked.length > 0) asked.shift()?.();

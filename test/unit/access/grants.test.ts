@@ -1,5 +1,5 @@
 /** What nodes grant and revoke apart from each other comes to the same on all of them, and no revocation is lost. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { Grants } from "../../../src/access/grants.js";
 import { ByteReader, ByteWriter } from "../../../src/codec/index.js";
@@ -25,8 +25,8 @@ const steps = fc.array(
   { maxLength: 40 },
 );
 
-it("comes to the same at all nodes, and a revocation is undone by grants alone that know of it", () => {
-  fc.assert(
+it("comes to the same at all nodes, and a revocation is undone by grants alone that know of it", async () => {
+  await fc.assert(
     fc.property(steps, fc.boolean(), (history, isBackwards) => {
       const nodes = [new Grants(), new Grants(), new Grants()];
       /** For each node and name: the revocations that it knows, and the grants with those that they know. */

@@ -1,5 +1,5 @@
 /** Arbitrary dots, vectors and contexts over a universe small enough to enumerate. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   type Actor,
   actorOf,

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { actorOf, Context, type Dot, VersionVector } from "../../../src/causality/index.js";
 import { anyContext, anyDot, anyVector, covered, dotName, isSubset, union } from "./arbitraries.js";
@@ -27,8 +27,8 @@ it("has a part for some of its actors", () => {
 });
 
 describe("a causal context", () => {
-  it("joins to the union, and leaves both sides as they were", () => {
-    fc.assert(
+  it("joins to the union, and leaves both sides as they were", async () => {
+    await fc.assert(
       fc.property(anyContext, anyContext, anyContext, (a, b, c) => {
         const before = [covered(a), covered(b)];
         expect(covered(a.joined(b))).toEqual(union(covered(a), covered(b)));
@@ -39,8 +39,8 @@ describe("a causal context", () => {
     );
   });
 
-  it("loses to a clock exactly what the clock covers, dot by dot", () => {
-    fc.assert(
+  it("loses to a clock exactly what the clock covers, dot by dot", async () => {
+    await fc.assert(
       fc.property(anyContext, anyVector, (context, clock) => {
         const rest = context.beyond(clock);
         expect(union(covered(rest), covered(clock))).toEqual(union(covered(context), covered(clock)));
@@ -51,8 +51,8 @@ describe("a causal context", () => {
     );
   });
 
-  it("includes another exactly when it covers all that the other covers", () => {
-    fc.assert(
+  it("includes another exactly when it covers all that the other covers", async () => {
+    await fc.assert(
       fc.property(anyContext, anyContext, (a, b) => {
         expect(a.includes(b)).toBe(isSubset(covered(b), covered(a)));
       }),
@@ -78,8 +78,8 @@ describe("a causal context", () => {
     expect(holed.includes(new Context(VersionVector.from([[A, 3]])))).toBe(false);
   });
 
-  it("never compacts dots into its vector: a vector claims every counter below", () => {
-    fc.assert(
+  it("never compacts dots into its vector: a vector claims every counter below", async () => {
+    await fc.assert(
       fc.property(fc.array(anyDot, { maxLength: 12 }), anyContext, (dots, other) => {
         const context = Context.ofDots(dots);
         expect(context.vector.size).toBe(0);

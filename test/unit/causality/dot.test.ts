@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
   actorFromInteger,
@@ -17,8 +17,8 @@ const anyMember = fc.integer({ min: 1, max: MEMBER_NUMBER_MAX });
 const anyIncarnation = fc.integer({ min: 1, max: INCARNATION_MAX });
 
 describe("an actor", () => {
-  it("is a member and an incarnation in one safe integer, and gives both back", () => {
-    fc.assert(
+  it("is a member and an incarnation in one safe integer, and gives both back", async () => {
+    await fc.assert(
       fc.property(anyMember, anyIncarnation, (member, incarnation) => {
         const actor = actorOf(member, incarnation);
         expect(Number.isSafeInteger(actor)).toBe(true);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { HybridClock, hlcAt, hlcWallMs, ZERO_HLC } from "../../../src/causality/index.js";
 
@@ -8,13 +8,13 @@ const MS_MAX = 2 ** 48 - 1;
 const anyWallMs = fc.integer({ min: 0, max: MS_MAX - 1 });
 
 describe("a hybrid logical clock", () => {
-  it("gives only stamps above all that it gave out or observed, however the wall clock jumps", () => {
+  it("gives only stamps above all that it gave out or observed, however the wall clock jumps", async () => {
     const anyStep = fc.oneof(
       fc.record({ kind: fc.constant("wall"), ms: anyWallMs } as const),
       fc.record({ kind: fc.constant("observe"), ms: anyWallMs } as const),
       fc.constant({ kind: "next" } as const),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(anyWallMs, fc.array(anyStep, { maxLength: 40 }), (startMs, steps) => {
         let wallMs = startMs;
         let highest = ZERO_HLC;
@@ -67,8 +67,8 @@ describe("a hybrid logical clock", () => {
 });
 
 describe("a stamp", () => {
-  it("carries whole wall milliseconds in its upper 48 bits, so that stamps compare like times", () => {
-    fc.assert(
+  it("carries whole wall milliseconds in its upper 48 bits, so that stamps compare like times", async () => {
+    await fc.assert(
       fc.property(anyWallMs, anyWallMs, (a, b) => {
         expect(hlcWallMs(hlcAt(a))).toBe(a);
         expect(hlcWallMs(hlcAt(a + 1) - 1n)).toBe(a);

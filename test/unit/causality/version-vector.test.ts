@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
   type Actor,
@@ -21,8 +21,8 @@ function joined(a: VersionVector, b: VersionVector): VersionVector {
 }
 
 describe("a version vector", () => {
-  it("closes a list of actors as it would close one after the other, in whatever order they are", () => {
-    fc.assert(
+  it("closes a list of actors as it would close one after the other, in whatever order they are", async () => {
+    await fc.assert(
       fc.property(anyVector, fc.boolean(), fc.array(anyActor), (vector, isNew, actors) => {
         const [together, inTurn] = isNew
           ? [new VersionVector(), new VersionVector()]
@@ -34,8 +34,8 @@ describe("a version vector", () => {
     );
   });
 
-  it("joins to the union of what both cover: a commutative, associative, idempotent join", () => {
-    fc.assert(
+  it("joins to the union of what both cover: a commutative, associative, idempotent join", async () => {
+    await fc.assert(
       fc.property(anyVector, anyVector, anyVector, (a, b, c) => {
         expect(covered(joined(a, b))).toEqual(union(covered(a), covered(b)));
         expect(joined(a, b).entries()).toEqual(joined(b, a).entries());
@@ -45,13 +45,13 @@ describe("a version vector", () => {
     );
   });
 
-  it("meets another in what both cover, closed members included", () => {
+  it("meets another in what both cover, closed members included", async () => {
     const anyClosing = fc.array(fc.constantFrom(A, actorOf(1, 2), B), { maxLength: 2 });
     const closed = (vector: VersionVector, actors: readonly Actor[]): VersionVector => {
       for (const actor of actors) vector.close(actorMember(actor), actorIncarnation(actor));
       return vector;
     };
-    fc.assert(
+    await fc.assert(
       fc.property(anyVector, anyVector, anyClosing, anyClosing, (one, other, closeOne, closeOther) => {
         const [a, b] = [closed(one.copy(), closeOne), closed(other.copy(), closeOther)];
         const both = [...covered(a)].filter((dot) => covered(b).has(dot));
@@ -61,8 +61,8 @@ describe("a version vector", () => {
     );
   });
 
-  it("is ordered by what it covers, and its order agrees with the join", () => {
-    fc.assert(
+  it("is ordered by what it covers, and its order agrees with the join", async () => {
+    await fc.assert(
       fc.property(anyVector, anyVector, (a, b) => {
         expect(a.includes(b)).toBe(isSubset(covered(b), covered(a)));
         expect(a.includes(b)).toBe(joined(a, b).equals(a));
@@ -70,8 +70,8 @@ describe("a version vector", () => {
     );
   });
 
-  it("equals another exactly when both cover the same", () => {
-    fc.assert(
+  it("equals another exactly when both cover the same", async () => {
+    await fc.assert(
       fc.property(anyVector, anyVector, (a, b) => {
         const isSame = isSubset(covered(a), covered(b)) && isSubset(covered(b), covered(a));
         expect(a.equals(b)).toBe(isSame);
@@ -81,8 +81,8 @@ describe("a version vector", () => {
     expect(VersionVector.from([[A, 2]]).equals(VersionVector.from([[A, 1]]))).toBe(false);
   });
 
-  it("tells what lies beyond another, entry by entry and dot by dot", () => {
-    fc.assert(
+  it("tells what lies beyond another, entry by entry and dot by dot", async () => {
+    await fc.assert(
       fc.property(anyVector, anyVector, (a, b) => {
         const beyond = a.beyond(b);
         expect(joined(b, beyond).entries()).toEqual(joined(a, b).entries());
@@ -94,8 +94,8 @@ describe("a version vector", () => {
     );
   });
 
-  it("covers exactly the counters up to its entry", () => {
-    fc.assert(
+  it("covers exactly the counters up to its entry", async () => {
+    await fc.assert(
       fc.property(anyVector, anyActor, (vector, actor) => {
         for (const dot of UNIVERSE.filter((candidate) => candidate.actor === actor))
           expect(vector.covers(actor, dot.counter)).toBe(dot.counter <= vector.get(actor));
@@ -145,8 +145,8 @@ describe("a vector with many closed members", () => {
   const highest = (closing: Closing, member: number): number =>
     Math.max(0, ...closing.filter(([closed]) => closed === member).map(([, incarnation]) => incarnation));
 
-  it("joins, meets and goes beyond another one member by member", () => {
-    fc.assert(
+  it("joins, meets and goes beyond another one member by member", async () => {
+    await fc.assert(
       fc.property(anyClosing, anyClosing, (ours, theirs) => {
         const [a, b] = [vectorOf(ours), vectorOf(theirs)];
         const expected = (of: (our: number, their: number) => number): number[][] =>

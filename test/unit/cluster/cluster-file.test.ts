@@ -1,7 +1,7 @@
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { ClusterError } from "../../../cluster/cluster-error.js";
 import { type ClusterFile, createClusterFile, readClusterFile } from "../../../cluster/cluster-file.js";
@@ -66,8 +66,8 @@ describe("a damaged or hostile cluster file", () => {
     expect(() => readClusterFile(path)).toThrow(ClusterError);
   });
 
-  it("never does anything but throw ClusterError, whatever it holds", () => {
-    fc.assert(
+  it("never does anything but throw ClusterError, whatever it holds", async () => {
+    await fc.assert(
       fc.property(fc.oneof(fc.string(), fc.json()), (text) => {
         writeFileSync(path, text);
         expect(() => readClusterFile(path)).toThrow(ClusterError);

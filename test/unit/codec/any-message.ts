@@ -1,5 +1,5 @@
 /** One arbitrary for every message type; the compiler insists that none is missing. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { INCARNATION_MAX } from "../../../src/causality/index.js";
 import { type Message, StoredEntries } from "../../../src/codec/index.js";
 import {

@@ -1,5 +1,5 @@
 /** Everything that has bytes, over the whole range of what may be written. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   type Actor,
   actorOf,

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
   ByteReader,
@@ -26,8 +26,8 @@ function written(write: (writer: ByteWriter) => void, initialBytes?: number): Bu
 }
 
 describe("bytes", () => {
-  it("convert hexadecimal digits as Buffer does", () => {
-    fc.assert(
+  it("convert hexadecimal digits as Buffer does", async () => {
+    await fc.assert(
       fc.property(anyBytes, (bytes) => {
         const digits = bytes.toString("hex");
         expect(written((writer) => writer.hex(digits))).toEqual(bytes);
@@ -37,10 +37,10 @@ describe("bytes", () => {
     );
   });
 
-  it("give back every kind of value, in order, from a writer that grew as it had to", () => {
+  it("give back every kind of value, in order, from a writer that grew as it had to", async () => {
     const anyLatin1 = anyBytes.map((bytes) => bytes.toString("latin1"));
     const anyValues = fc.tuple(anyVarint, anyActor, anyHlc, anyBytes, anyLatin1, fc.double({ noNaN: true }));
-    fc.assert(
+    await fc.assert(
       fc.property(
         anyValues,
         fc.nat({ max: 8 }),

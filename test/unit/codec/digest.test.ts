@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
   ByteReader,
@@ -14,8 +14,8 @@ import { anyLive, anyRowKey } from "./arbitraries.js";
 fc.configureGlobal({ seed: 3006, numRuns: 300 });
 
 describe("the digest of a row", () => {
-  it("is the same for the same dots and values, and another for any others", () => {
-    fc.assert(
+  it("is the same for the same dots and values, and another for any others", async () => {
+    await fc.assert(
       fc.property(anyRowKey, anyRowKey, anyLive, anyLive, (keyA, keyB, liveA, liveB) => {
         const copy = liveA.map((dot) => ({
           ...dot,
@@ -28,8 +28,8 @@ describe("the digest of a row", () => {
     );
   });
 
-  it("tells a tombstone from an empty value, and a value's encodings apart", () => {
-    fc.assert(
+  it("tells a tombstone from an empty value, and a value's encodings apart", async () => {
+    await fc.assert(
       fc.property(anyRowKey, anyLive, (rowKey, live) => {
         fc.pre(live.length > 0);
         const changed = (part: object): typeof live =>
@@ -53,8 +53,8 @@ describe("the digest of a row", () => {
 });
 
 describe("live dots", () => {
-  it("are refused out of order, or twice: the join walks them in order", () => {
-    fc.assert(
+  it("are refused out of order, or twice: the join walks them in order", async () => {
+    await fc.assert(
       fc.property(anyLive, (live) => {
         fc.pre(live.length > 0);
         const back = new ByteReader(bytesOf([...live, ...live]));

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { actorOf, Context, VersionVector } from "../../../src/causality/index.js";
 import {
@@ -41,8 +41,8 @@ function tryRead(frame: Buffer): Message[] | undefined {
 }
 
 describe.each(Object.entries(MESSAGES))("the message `%s`", (_type, anyOfType) => {
-  it("comes back as it was, in bytes that its content alone decides", () => {
-    fc.assert(
+  it("comes back as it was, in bytes that its content alone decides", async () => {
+    await fc.assert(
       fc.property<[Message]>(anyOfType, (message) => {
         const frame = frameOf(message);
         const back = messagesOf(frame);
@@ -53,8 +53,8 @@ describe.each(Object.entries(MESSAGES))("the message `%s`", (_type, anyOfType) =
     );
   });
 
-  it("is refused wherever it is cut short", () => {
-    fc.assert(
+  it("is refused wherever it is cut short", async () => {
+    await fc.assert(
       fc.property<[Message]>(anyOfType, (message) => {
         const frame = frameOf(message);
         for (let length = 2; length < frame.length; length++)
@@ -66,8 +66,8 @@ describe.each(Object.entries(MESSAGES))("the message `%s`", (_type, anyOfType) =
 });
 
 describe("a frame", () => {
-  it("hands on its messages in order", () => {
-    fc.assert(
+  it("hands on its messages in order", async () => {
+    await fc.assert(
       fc.property(fc.array(anyMessage, { maxLength: 5 }), (messages) => {
         expect(messagesOf(frameOf(...messages)).map(plain)).toEqual(messages.map(plain));
       }),
@@ -113,7 +113,7 @@ describe("hostile frames", () => {
     return Buffer.from(bytes);
   }
 
-  it("cause no other error than CodecError, and cost no more than a small multiple of their size", () => {
+  it("cause no other error than CodecError, and cost no more than a small multiple of their size", async () => {
     const anyHostile = fc.oneof(
       fc.uint8Array({ maxLength: 80 }).map((bytes) => Buffer.from([PROTOCOL_VERSION, ...bytes])),
       fc
@@ -121,7 +121,7 @@ describe("hostile frames", () => {
         .map(([message, mutations]) => mutated(frameOf(message), mutations)),
     );
     let read = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(anyHostile, (frame) => {
         const messages = tryRead(frame);
         if (messages === undefined) return;

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { actorOf } from "../../../src/causality/index.js";
 import {
@@ -41,8 +41,8 @@ const anyDot: fc.Arbitrary<LoggedDot> = fc
     entry: { ...entry, rowKey: encodeRowKey(DataType.register, "b", Buffer.from(key)) },
   }));
 
-it("gives the entries of a journal record back", () => {
-  fc.assert(
+it("gives the entries of a journal record back", async () => {
+  await fc.assert(
     fc.property(fc.array(anyDot, { maxLength: 30 }), (dots) => {
       const record = sealRecord(KEY, (writer) => writeLoggedDots(writer, dots));
       expect(openRecord(KEY, record, readLoggedDots)).toEqual(dots);
@@ -50,9 +50,9 @@ it("gives the entries of a journal record back", () => {
   );
 });
 
-it("makes the same bytes and the same head of packed entries, also across pages and with keys longer than a page", () => {
+it("makes the same bytes and the same head of packed entries, also across pages and with keys longer than a page", async () => {
   const long = encodeRowKey(DataType.register, "b", Buffer.alloc(20_000, "k"));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(anyDot, { maxLength: 30 }), fc.nat({ max: 60 }), (any, longAt) => {
       const dots = any.map((dot, at) =>
         at === longAt ? { ...dot, entry: { ...dot.entry, rowKey: long } } : dot,
@@ -69,8 +69,8 @@ it("makes the same bytes and the same head of packed entries, also across pages 
   );
 });
 
-it("says what is in a chunk", () => {
-  fc.assert(
+it("says what is in a chunk", async () => {
+  await fc.assert(
     fc.property(fc.array(anyDot, { maxLength: 30 }), (any) => {
       const byDot = new Map(any.map((dot) => [`${dot.actor}/${dot.counter}`, dot]));
       const dots = [...byDot.values()].sort((a, b) => a.actor - b.actor || a.counter - b.counter);
@@ -86,8 +86,8 @@ it("says what is in a chunk", () => {
   );
 });
 
-it("finds the same head in the bytes of a chunk as in its entries", () => {
-  fc.assert(
+it("finds the same head in the bytes of a chunk as in its entries", async () => {
+  await fc.assert(
     fc.property(fc.array(anyDot, { maxLength: 30 }), (dots) => {
       const record = sealRecord(KEY, (writer) => writeLoggedDots(writer, dots));
       expect(openRecord(KEY, record, readHeadOfDots)).toEqual(headOf(dots));

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
   CodecError,
@@ -25,17 +25,17 @@ function isBelow(path: readonly Buffer[], above: readonly Buffer[]): boolean {
 }
 
 describe("the element of a map's row", () => {
-  it("gives back its leaf", () => {
-    fc.assert(
+  it("gives back its leaf", async () => {
+    await fc.assert(
       fc.property(anyLeaf, (leaf) => {
         expect(leafOf(mapElement(leaf))).toEqual(leaf);
       }),
     );
   });
 
-  it("lies in the range of a path exactly when it is at or below it", () => {
+  it("lies in the range of a path exactly when it is at or below it", async () => {
     const anyPath = fc.array(anyKeyBytes, { maxLength: 2 });
-    fc.assert(
+    await fc.assert(
       fc.property(anyLeaf, anyPath, fc.boolean(), (leaf, other, isOwn) => {
         const path = isOwn ? leaf.path.slice(0, other.length) : other;
         const { from, to } = rowKeysBelow(encodeRowKey(DataType.map, "b", KEY, mapSubtree(path)));

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { Hlc } from "../../../src/causality/index.js";
 import {
@@ -126,24 +126,24 @@ function named<Item extends { readonly kind: string }>(
 }
 
 describe("a frame of a pipeline", () => {
-  it("gives back the requests that were written, in order", () => {
-    fc.assert(
+  it("gives back the requests that were written, in order", async () => {
+    await fc.assert(
       fc.property(fc.array(anyRequest, { maxLength: 8 }), (requests) => {
         expect(all(PipelineItems.ofRequests(frameOfRequests(requests)))).toEqual(requests);
       }),
     );
   });
 
-  it("gives back the replies that were written, in order", () => {
-    fc.assert(
+  it("gives back the replies that were written, in order", async () => {
+    await fc.assert(
       fc.property(fc.array(anyReply, { maxLength: 8 }), (replies) => {
         expect(all(PipelineItems.ofReplies(frameOfReplies(replies)))).toEqual(replies);
       }),
     );
   });
 
-  it("is refused where it is cut short, and never read beyond its end", () => {
-    fc.assert(
+  it("is refused where it is cut short, and never read beyond its end", async () => {
+    await fc.assert(
       fc.property(anyRequest, anyReply, fc.nat(), (request, reply, at) => {
         const [asked, answered] = [frameOfRequests([request]), frameOfReplies([reply])];
         const cutAsked = asked.subarray(0, 2 + (at % Math.max(1, asked.length - 2)));
@@ -156,7 +156,7 @@ describe("a frame of a pipeline", () => {
     );
   });
 
-  it("that is anything else is refused, or read, and breaks nothing", () => {
+  it("that is anything else is refused, or read, and breaks nothing", async () => {
     const outcomeOf = (read: () => unknown): void => {
       try {
         read();
@@ -164,7 +164,7 @@ describe("a frame of a pipeline", () => {
         expect(error).toBeInstanceOf(CodecError);
       }
     };
-    fc.assert(
+    await fc.assert(
       fc.property(anyBytes, anyRequest, fc.nat(), anyByte, (bytes, request, at, byte) => {
         const frame = Buffer.from(frameOfRequests([request]));
         frame[at % frame.length] = byte;

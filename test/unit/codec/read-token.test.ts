@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { actorOf, Context } from "../../../src/causality/index.js";
 import {
@@ -23,8 +23,8 @@ describe.each([
 ])("a token %s", (_, mark) => {
   const encodeToken = (rowKey: RowKey, token: ReadToken): Buffer => encodeMarked(rowKey, token, mark);
 
-  it("gives back the live dots, the context and the stamp", () => {
-    fc.assert(
+  it("gives back the live dots, the context and the stamp", async () => {
+    await fc.assert(
       fc.property(anyRowKey, anyToken, (rowKey, token) => {
         const bytes = encodeToken(rowKey, token);
         expect(plain(decodeToken(rowKey, bytes))).toEqual(plain({ ...token, mark }));
@@ -33,8 +33,8 @@ describe.each([
     );
   });
 
-  it("is refused for any other row", () => {
-    fc.assert(
+  it("is refused for any other row", async () => {
+    await fc.assert(
       fc.property(anyRowKey, anyRowKey, anyToken, (a, b, token) => {
         fc.pre(a !== b);
         expect(() => decodeToken(b, encodeToken(a, token))).toThrow("another key");
@@ -42,14 +42,14 @@ describe.each([
     );
   });
 
-  it("of hostile bytes causes no other error than CodecError, and costs little", () => {
+  it("of hostile bytes causes no other error than CodecError, and costs little", async () => {
     const anyMutated = fc.tuple(anyToken, fc.nat(), fc.nat({ max: 255 })).map(([token, at, byte]) => {
       const bytes = encodeToken(ROW, token);
       bytes.writeUInt8(byte, at % bytes.length);
       return bytes;
     });
     const anyRandom = fc.uint8Array({ maxLength: 60 }).map((bytes) => Buffer.from(bytes));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(anyMutated, anyRandom), (bytes) => {
         try {
           expect(weigh(decodeToken(ROW, bytes))).toBeLessThan(64 + 4 * bytes.length);

@@ -1,5 +1,5 @@
 import crc32 from "@node-rs/crc32";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
   type ByteReader,
@@ -50,16 +50,16 @@ const KINDS = [
 ];
 
 describe.each(KINDS)("the record of a $name", ({ anySealed, open }) => {
-  it("gives back what was written", () => {
-    fc.assert(
+  it("gives back what was written", async () => {
+    await fc.assert(
       fc.property(anySealed, ({ value, record }) => {
         expect(plain(open(record))).toEqual(plain(value));
       }),
     );
   });
 
-  it("is refused for every flipped bit", () => {
-    fc.assert(
+  it("is refused for every flipped bit", async () => {
+    await fc.assert(
       fc.property(anySealed, ({ record }) => {
         for (let bit = 0; bit < record.length * 8; bit++) {
           const damaged = Buffer.from(record);
@@ -71,8 +71,8 @@ describe.each(KINDS)("the record of a $name", ({ anySealed, open }) => {
     );
   });
 
-  it("is refused when cut short or drawn out, and under another key", () => {
-    fc.assert(
+  it("is refused when cut short or drawn out, and under another key", async () => {
+    await fc.assert(
       fc.property(anySealed, anyBytes, ({ record }, more) => {
         for (let length = 0; length < record.length; length++)
           expect(isReadable(() => open(record.subarray(0, length)))).toBe(false);
@@ -83,7 +83,7 @@ describe.each(KINDS)("the record of a $name", ({ anySealed, open }) => {
     );
   });
 
-  it("of bytes that pass their checksum and mean nothing is damaged, and costs no more than its size", () => {
+  it("of bytes that pass their checksum and mean nothing is damaged, and costs no more than its size", async () => {
     const anyBody = fc.oneof(
       fc.uint8Array({ maxLength: 60 }),
       fc.tuple(anySealed, fc.nat(), fc.nat({ max: 255 })).map(([{ record }, at, byte]) => {
@@ -92,7 +92,7 @@ describe.each(KINDS)("the record of a $name", ({ anySealed, open }) => {
         return body;
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(anyBody, (body) => {
         const record = sealRecord(KEY, (writer) => writer.raw(body));
         const result = attempt(() => open(record));

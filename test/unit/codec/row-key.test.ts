@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
   CodecError,
@@ -16,9 +16,9 @@ fc.configureGlobal({ seed: 3001, numRuns: 500 });
 const anyBucket = fc.constantFrom("b", "b-", "bb", "c");
 
 describe("a row key", () => {
-  it("gives back type, bucket, key and element, whatever bytes they have", () => {
+  it("gives back type, bucket, key and element, whatever bytes they have", async () => {
     const anyElement = fc.array(anyKeyBytes, { maxLength: 3 });
-    fc.assert(
+    await fc.assert(
       fc.property(anyType, anyBucket, anyKeyBytes, anyElement, (type, bucket, key, element) => {
         const rowKey = encodeRowKey(type, bucket, key, element);
         expect(decodeRowKey(rowKey)).toEqual({ type, bucket, key, element });
@@ -28,8 +28,8 @@ describe("a row key", () => {
     );
   });
 
-  it("sorts like its parts: by type, bucket, key, then element", () => {
-    fc.assert(
+  it("sorts like its parts: by type, bucket, key, then element", async () => {
+    await fc.assert(
       fc.property(
         fc.tuple(anyType, anyBucket, anyKeyBytes, fc.tuple(anyKeyBytes)),
         fc.tuple(anyType, anyBucket, anyKeyBytes, fc.tuple(anyKeyBytes)),
@@ -49,9 +49,9 @@ describe("a row key", () => {
     );
   });
 
-  it("is no prefix of another row of its type", () => {
+  it("is no prefix of another row of its type", async () => {
     const anyParts = fc.tuple(anyBucket, anyKeyBytes, anyKeyBytes);
-    fc.assert(
+    await fc.assert(
       fc.property(anyParts, anyParts, fc.boolean(), (a, b, hasElements) => {
         const encode = ([bucket, key, element]: typeof a): string =>
           encodeRowKey(DataType.set, bucket, key, hasElements ? [element] : []);
@@ -61,12 +61,12 @@ describe("a row key", () => {
     );
   });
 
-  it("is taken from a peer only as it would be encoded: one row has one key", () => {
+  it("is taken from a peer only as it would be encoded: one row has one key", async () => {
     const anyText = fc
       .array(fc.constantFrom("\x00", "\x01", "\xff", "\x02", "b", "\x00\x01", "\x00\xff"), { maxLength: 10 })
       .map((pieces) => `\x02${pieces.join("")}`);
     let accepted = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(anyText, anyRowKey), (text) => {
         try {
           const { type, bucket, key, element } = decodeRowKey(text);
@@ -80,7 +80,7 @@ describe("a row key", () => {
     expect(accepted).toBeGreaterThan(100);
   });
 
-  it("is taken from a peer if and only if it can be decoded, and has the elements of its type", () => {
+  it("is taken from a peer if and only if it can be decoded, and has the elements of its type", async () => {
     const anyText = fc
       .array(fc.constantFrom("\x00", "\x01", "\xff", "b", "\x00\x01"), { maxLength: 6 })
       .map((pieces) => pieces.join(""));
@@ -93,7 +93,7 @@ describe("a row key", () => {
       }
     };
     let accepted = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(0, 1, 2, 3, 4, 5, 7), anyText, (type, rest) => {
         const text = `${String.fromCharCode(type)}${rest}`;
         const expected =

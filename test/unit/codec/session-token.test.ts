@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { actorOf, VersionVector } from "../../../src/causality/index.js";
 import {
@@ -20,8 +20,8 @@ const anySession = fc
   .map((partitions) => new Map(partitions));
 
 describe("a session's token", () => {
-  it("gives back what was seen of each partition", () => {
-    fc.assert(
+  it("gives back what was seen of each partition", async () => {
+    await fc.assert(
       fc.property(anySession, (session) => {
         const decoded = decodeSession(encodeSession(session, 7));
         expect([...decoded.keys()].sort()).toEqual([...session.keys()].sort());
@@ -85,8 +85,8 @@ describe("a session's token", () => {
     expect(() => decodeSession(bytes)).toThrow("out of order");
   });
 
-  it("is refused when cut short, when longer, and when hostile", () => {
-    fc.assert(
+  it("is refused when cut short, when longer, and when hostile", async () => {
+    await fc.assert(
       fc.property(anySession, fc.nat(), (session, cut) => {
         const bytes = encodeSession(session, 7);
         expect(() => decodeSession(bytes.subarray(0, cut % bytes.length))).toThrow(CodecError);
@@ -100,6 +100,6 @@ describe("a session's token", () => {
         expect(error).toBeInstanceOf(CodecError);
       }
     };
-    fc.assert(fc.property(fc.uint8Array(), (bytes) => decodeOrRefuse(Uint8Array.from([1, ...bytes]))));
+    await fc.assert(fc.property(fc.uint8Array(), (bytes) => decodeOrRefuse(Uint8Array.from([1, ...bytes]))));
   });
 });

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import {
   ByteReader,
@@ -26,8 +26,8 @@ it("writes a count, and then each key and record with its length", () => {
   ).toEqual(TWO_ENTRIES);
 });
 
-it("gives the entries back, and leaves the reader behind them", () => {
-  fc.assert(
+it("gives the entries back, and leaves the reader behind them", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.tuple(anyBytes, anyBytes)), (entries) => {
       const reader = new ByteReader(Buffer.concat([bytesOf(entries), Buffer.of(9)]));
       const read = StoredEntries.read(reader);

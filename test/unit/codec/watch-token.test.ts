@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { actorOf, VersionVector } from "../../../src/causality/index.js";
 import { CodecError, decodeWatch, encodeWatch, type WatchPosition } from "../../../src/codec/index.js";
@@ -26,8 +26,8 @@ const plain = (positions: ReadonlyMap<number, WatchPosition>): unknown =>
     ]);
 
 describe("a watch's token", () => {
-  it("gives back where the watch is in each partition: what is closed and what was shown beyond it, too", () => {
-    fc.assert(
+  it("gives back where the watch is in each partition: what is closed and what was shown beyond it, too", async () => {
+    await fc.assert(
       fc.property(anyPositions, (positions) => {
         expect(plain(decodeWatch(encodeWatch(positions)))).toEqual(plain(positions));
       }),
@@ -43,8 +43,8 @@ describe("a watch's token", () => {
     expect(encodeWatch(positions).length).toBeLessThan(11_000);
   });
 
-  it("is refused when cut short, when longer, and when hostile", () => {
-    fc.assert(
+  it("is refused when cut short, when longer, and when hostile", async () => {
+    await fc.assert(
       fc.property(anyPositions, fc.nat(), (positions, cut) => {
         const bytes = encodeWatch(positions);
         expect(() => decodeWatch(bytes.subarray(0, cut % bytes.length))).toThrow(CodecError);
@@ -58,6 +58,6 @@ describe("a watch's token", () => {
         expect(error).toBeInstanceOf(CodecError);
       }
     };
-    fc.assert(fc.property(fc.uint8Array(), (bytes) => decodeOrRefuse(Uint8Array.from([1, ...bytes]))));
+    await fc.assert(fc.property(fc.uint8Array(), (bytes) => decodeOrRefuse(Uint8Array.from([1, ...bytes]))));
   });
 });

@@ -1,5 +1,5 @@
 /** Arbitrary histories: who writes, what arrives where, what is repaired, restarted or damaged. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Step } from "./history.js";
 import { CLEARED_TOGETHER, type RowName, UPDATE_ROWS, VALUE_ROWS } from "./history-replica.js";
 

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { Context } from "../../../src/causality/index.js";
 import {
@@ -72,7 +72,7 @@ describe("a conflict is", () => {
     expect(told(low, live(B, 1, 20, deleted))).toHaveLength(1);
   });
 
-  it("exactly what a register loses of what a multi would keep", () => {
+  it("exactly what a register loses of what a multi would keep", async () => {
     const actors = fc.constantFrom(A, B, C);
     const dots = fc.uniqueArray(fc.tuple(actors, fc.integer({ min: 1, max: 3 })), {
       selector: ([actor, counter]) => `${actor}:${counter}`,
@@ -84,7 +84,7 @@ describe("a conflict is", () => {
         .map(([actor, counter]) => live(actor, counter, stamp(actor, counter)))
         .sort((a, b) => a.actor - b.actor || a.counter - b.counter);
     const clocks = fc.array(fc.tuple(actors, fc.integer({ min: 1, max: 3 })), { maxLength: 3 });
-    fc.assert(
+    await fc.assert(
       fc.property(dots, clocks, dots, clocks, (ours, clock, theirs, theirClock) => {
         const row = rowOf(...liveOf(ours.slice(0, 1)));
         const incoming = state(

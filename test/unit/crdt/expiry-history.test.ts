@@ -1,5 +1,5 @@
 /** Ends of values in random histories: everybody comes to the same, nothing is there too long, and nothing goes too early. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "vitest";
 import { LastingHistory, SKEW_MAX_MS, type Step } from "./lasting-history.js";
 import { SUBJECTS, type Subject } from "./lasting-model.js";
@@ -36,8 +36,8 @@ function isSubject(name: string): name is Subject {
 }
 
 describe.each(Object.keys(SUBJECTS).filter(isSubject))("a %s with ends, over three replicas", (subject) => {
-  it("shows at every moment what is not over, and is the same everywhere in the end", () => {
-    fc.assert(
+  it("shows at every moment what is not over, and is the same everywhere in the end", async () => {
+    await fc.assert(
       fc.property(anySkews, anySteps, (skews, steps) => {
         const history = new LastingHistory(subject, skews);
         history.run(steps);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { Context } from "../../../src/causality/index.js";
 import { DataType, joinStates, type LiveDot, type RowState } from "../../../src/crdt/index.js";
@@ -37,15 +37,17 @@ function expectLaws(type: DataType, a: RowState, b: RowState, c: RowState): void
 }
 
 describe("the join of whole rows", () => {
-  it("is commutative, associative and idempotent for any rows of multi values", () => {
-    fc.assert(fc.property(anyState, anyState, anyState, (a, b, c) => expectLaws(DataType.multi, a, b, c)));
+  it("is commutative, associative and idempotent for any rows of multi values", async () => {
+    await fc.assert(
+      fc.property(anyState, anyState, anyState, (a, b, c) => expectLaws(DataType.multi, a, b, c)),
+    );
   });
 
   it.each([
     ["registers and multis", anySteps],
     ["counters, flags, sets and maps", anyUpdates],
-  ] as const)("is so for the rows that replicas reach of %s", (_types, some) => {
-    fc.assert(
+  ] as const)("is so for the rows that replicas reach of %s", async (_types, some) => {
+    await fc.assert(
       fc.property(anySkews, some(false), (skews, steps) => {
         const history = new History(skews);
         history.run(steps.slice(0, 30));
@@ -59,8 +61,8 @@ describe("the join of whole rows", () => {
     );
   });
 
-  it("keeps what both have, and what one has that the other does not know; a dot known and not had is removed", () => {
-    fc.assert(
+  it("keeps what both have, and what one has that the other does not know; a dot known and not had is removed", async () => {
+    await fc.assert(
       fc.property(anyState, anyState, (a, b) => {
         const has = (state: RowState, dot: LiveDot): boolean =>
           state.live.some(({ actor, counter }) => actor === dot.actor && counter === dot.counter);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { Context, type Dot } from "../../../src/causality/index.js";
 import {
@@ -163,7 +163,7 @@ describe("the next change of an actor", () => {
     selector: ({ actor, counter }) => `${actor}:${counter}`,
   });
 
-  it("does the same on the short way as on the long one", () => {
+  it("does the same on the short way as on the long one", async () => {
     const anyCase = fc.record({
       type: fc.constantFrom(MULTI, DataType.register),
       counters: fc.tuple(fc.nat(3), fc.nat(3), fc.nat(3)),
@@ -173,7 +173,7 @@ describe("the next change of an actor", () => {
       isRemoval: fc.boolean(),
       isDamaged: fc.boolean(),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(anyCase, ({ by, counters, isDamaged, isRemoval, present, replaced, type }) => {
         const clock = clockOf(...actors.map((actor, at) => [actor, counters[at] ?? 0] as const));
         const next = clock.get(by) + 1;

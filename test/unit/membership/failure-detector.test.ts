@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { HeartbeatMessage } from "../../../src/codec/index.js";
 import { ClockFilter, driftFromMedian } from "../../../src/membership/clock-filter.js";
@@ -250,8 +250,8 @@ describe("the drift from the median", () => {
     expect(driftFrom([-3_800, -5_000, -6_000])).toBe(3_800);
   });
 
-  it("is the same, whoever of the nodes judges: the true clocks decide", () => {
-    fc.assert(
+  it("is the same, whoever of the nodes judges: the true clocks decide", async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.integer({ min: -10_000, max: 10_000 }), { minLength: 3, maxLength: 9 }),
         (clocks) => {

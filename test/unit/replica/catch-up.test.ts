@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type Actor, actorOf, Context, type Dot, VersionVector } from "../../../src/causality/index.js";
 import type { Delta, RowKey } from "../../../src/codec/index.js";
@@ -109,8 +109,8 @@ class Pair {
 }
 
 describe("a receiver that was fed all pages and adopted the clock", () => {
-  it("equals the source, whatever both did before and between the pages", () => {
-    fc.assert(
+  it("equals the source, whatever both did before and between the pages", async () => {
+    await fc.assert(
       fc.property(fc.nat(), anyRemoteLog("large"), anySteps, anySteps, (seed, remote, before, between) => {
         const pair = new Pair(seed, remote);
         pair.run(before);
@@ -129,9 +129,9 @@ describe("a receiver that was fed all pages and adopted the clock", () => {
     );
   });
 
-  it("does so by a full sync when the source's log begins above it", () => {
+  it("does so by a full sync when the source's log begins above it", async () => {
     let fullSyncs = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.nat(),
         anyRemoteLog("large"),

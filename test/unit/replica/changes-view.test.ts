@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type Actor, Context, VersionVector } from "../../../src/causality/index.js";
 import {
@@ -367,8 +367,8 @@ describe("a reader that goes from replica to replica, page by page", () => {
     ["shows the last state of every row, also where it steps back to what a replica has", true],
   ])(
     "%s",
-    (_name, mayStepBack) => {
-      fc.assert(
+    async (_name, mayStepBack) => {
+      await fc.assert(
         fc.property(
           fc.array(anyStep, { maxLength: 60, size: "max" }),
           fc.array(anyStep, { maxLength: 10 }),

@@ -1,5 +1,5 @@
 /** A copy sends only what the leftovers of an interrupted one lack, and ends as if there had been none. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { actorOf, Context } from "../../../src/causality/index.js";
 import { CodecError, type RowKey, StoredEntries } from "../../../src/codec/index.js";
@@ -63,7 +63,7 @@ describe("the copy after an interrupted one", () => {
     expectAsFreshCopy(source, target);
   });
 
-  it("ends with the rows, marks and sketch of a first copy, whatever was written and interrupted before", () => {
+  it("ends with the rows, marks and sketch of a first copy, whatever was written and interrupted before", async () => {
     const writes = {
       put: (f: ReplicaFixture, rowKey: RowKey) => f.put(rowKey, "v"),
       expiring: (f: ReplicaFixture, rowKey: RowKey) => f.put(rowKey, "v", undefined, 1_000),
@@ -80,7 +80,7 @@ describe("the copy after an interrupted one", () => {
       crashes: fc.boolean(),
     });
     let kept = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(anyRound, { minLength: 2, maxLength: 5 }), (rounds) => {
         const [source, target] = [new ReplicaFixture(), emptyReplica()];
         source.put(rowAt(5), "v");

@@ -30,7 +30,7 @@ function withRows(isOfFormat1 = false): ReplicaFixture {
 function pagesOf(f: ReplicaFixture, most: PageLimits, logAs: LogAs): (readonly StoredEntry[])[] {
   const snapshot = snapshotOf(f);
   const pages: (readonly StoredEntry[])[] = [];
-  for (let isLast = false; !isLast && pages.length < 20; ) {
+  for (let isLast = false; !isLast && pages.length < 20;) {
     const [entries, isEnd] = answerOf<readonly [readonly StoredEntry[], boolean]>(f, (done) =>
       snapshot.stored({ after: pages.at(-1)?.at(-1)?.[0] }, most, logAs, (read, isEnd) =>
         done([read, isEnd]),

@@ -1,5 +1,5 @@
 /** Deltas of other actors, made up: each may replace any dot minted so far, arrived here or not. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type Actor, actorOf, type Dot, hlcAt } from "../../../src/causality/index.js";
 import type { Delta, RowKey } from "../../../src/codec/index.js";
 import { type Known, nameOf, type Op } from "../crdt/naive-model.js";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { Actor } from "../../../src/causality/index.js";
 import type { Delta, RowKey } from "../../../src/codec/index.js";
@@ -96,9 +96,9 @@ function nextOf(run: Run, logs: ReadonlyMap<Actor, readonly Delta[]>, from: numb
 }
 
 describe("a replica that crashes at any moment", () => {
-  it("comes back with a clock, rows and a log that agree, and with all that it had reported durable", () => {
+  it("comes back with a clock, rows and a log that agree, and with all that it had reported durable", async () => {
     const anySteps = fc.array(anyStep, { minLength: 10, maxLength: 60, size: "max" });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(), anyRemoteLog(), anySteps, (seed, logs, steps) => {
         const run = new Run(seed);
         for (const step of steps) {

@@ -1,5 +1,5 @@
 /** The sketch against sets of items: what it decodes is the symmetric difference, or it says that it cannot tell. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { actorOf } from "../../../src/causality/index.js";
 import { type CodedCells, encodeRowKey } from "../../../src/codec/index.js";
@@ -40,13 +40,13 @@ function decode(ours: Sketch, theirs: Sketch, cells = SKETCH_CELLS) {
 }
 
 describe("a sketch", () => {
-  it("decodes to the symmetric difference, whatever both sides share", () => {
+  it("decodes to the symmetric difference, whatever both sides share", async () => {
     const sets = fc
       .uniqueArray(anyItem, { selector: text, maxLength: 120 })
       .chain((items) =>
         fc.tuple(fc.constant(items), fc.array(fc.integer({ min: 0, max: 2 }), { minLength: 120 })),
       );
-    fc.assert(
+    await fc.assert(
       fc.property(sets, ([items, sides]) => {
         const on = (side: number): Item[] => items.filter((_, at) => sides[at] === side);
         const both = on(2);
@@ -89,17 +89,21 @@ describe("a sketch", () => {
     expect(decoded).toBeGreaterThan(1_980);
   });
 
-  it("does not care for order, and is empty again when all is taken out", () => {
-    fc.assert(
-      fc.property(fc.array(anyItem, { maxLength: 40 }), fc.infiniteStream(fc.nat()), (items, ranks) => {
-        const order = new Map(items.map((item) => [item, ranks.next().value]));
-        const shuffled = [...items].sort((a, b) => (order.get(a) ?? 0) - (order.get(b) ?? 0));
-        const sketch = sketchOf(items);
-        expect(sketch.equals(sketchOf(shuffled))).toBe(true);
-        for (const item of shuffled) sketch.update(item, -1);
-        expect(sketch.equals(sketchOf([]))).toBe(true);
-        expect(sketch.check).toBe(0n);
-      }),
+  it("does not care for order, and is empty again when all is taken out", async () => {
+    await fc.assert(
+      fc.property(
+        fc.array(anyItem, { maxLength: 40 }),
+        fc.iterator(fc.nat(), { minLength: Number.POSITIVE_INFINITY }),
+        (items, ranks) => {
+          const order = new Map(items.map((item) => [item, ranks.next().value]));
+          const shuffled = [...items].sort((a, b) => (order.get(a) ?? 0) - (order.get(b) ?? 0));
+          const sketch = sketchOf(items);
+          expect(sketch.equals(sketchOf(shuffled))).toBe(true);
+          for (const item of shuffled) sketch.update(item, -1);
+          expect(sketch.equals(sketchOf([]))).toBe(true);
+          expect(sketch.check).toBe(0n);
+        },
+      ),
     );
   });
 

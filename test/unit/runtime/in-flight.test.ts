@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type Link, LinkedList, NumberMap } from "../../../src/runtime/in-flight.js";
 import { areCollected } from "./collected.js";
@@ -6,8 +6,8 @@ import { areCollected } from "./collected.js";
 fc.configureGlobal({ seed: 1901, numRuns: 300 });
 
 describe("a linked list", () => {
-  it("has what a set would have, in the same order", () => {
-    fc.assert(
+  it("has what a set would have, in the same order", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.option(fc.nat(), { freq: 2 }), { maxLength: 60 }), (steps) => {
         const list = new LinkedList<number>();
         const links: Link<number>[] = [];
@@ -45,9 +45,9 @@ describe("a map by numbers", () => {
     fc.nat(3).map((number) => number * 2 ** 32 + 1),
   );
 
-  it("has what a map would have, in the order of the numbers", () => {
+  it("has what a map would have, in the order of the numbers", async () => {
     const anyStep = fc.tuple(fc.constantFrom("set", "set", "delete"), anyNumber);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(anyStep, { maxLength: 100, size: "max" }), (steps) => {
         const map = new NumberMap<number>();
         const model = new Map<number, number>();

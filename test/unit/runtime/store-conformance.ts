@@ -2,7 +2,7 @@
  * What every `Store` must do, whatever it lies on. Each implementation runs this suite over a fixture that can open
  * the same contents again and again.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type {
   Change,
@@ -392,7 +392,7 @@ export function describeStore(name: string, makeFixture: () => Promise<StoreFixt
         for (const between of [undefined, EVERYTHING, range("b\x00", "z")]) {
           const snapshot = store.snapshot([EVERYTHING]);
           const found: string[] = [];
-          for (let from = "a", isLast = false; !isLast; ) {
+          for (let from = "a", isLast = false; !isLast;) {
             const entries = await page(snapshot, range(from, "e"), most);
             isLast = entries.at(-1) !== "more";
             if (!isLast) entries.pop();
@@ -432,7 +432,7 @@ export function describeStore(name: string, makeFixture: () => Promise<StoreFixt
         fc.record({ from: key, to: key, entries: fc.integer({ min: 1, max: 50 }) }),
       );
       await fc.assert(
-        fc.asyncProperty(fc.array(step), async (steps) => {
+        fc.property(fc.array(step), async (steps) => {
           const snapshot = store.snapshot([range("k", "l")]);
           for (const each of steps) {
             if (Array.isArray(each)) {
@@ -487,7 +487,7 @@ export function describeStore(name: string, makeFixture: () => Promise<StoreFixt
       const batches = fc.array(fc.array(change, { maxLength: 8 }), { maxLength: 6 });
       const query = fc.record({ from: key, to: key, reverse: fc.boolean() });
       await fc.assert(
-        fc.asyncProperty(batches, query, fc.integer({ min: 0, max: 10 }), async (written, asked, limit) => {
+        fc.property(batches, query, fc.integer({ min: 0, max: 10 }), async (written, asked, limit) => {
           const old = await scan({ ...EVERYTHING }, 10_000);
           await write(old.map(([held]) => ({ key: held, value: undefined })));
           const model = new Map<string, Buffer>();

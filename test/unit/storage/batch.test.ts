@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { type RowKey, StoredEntries } from "../../../src/codec/index.js";
 import { rowRange, rowStoreKey } from "../../../src/storage/index.js";
@@ -71,8 +71,8 @@ const OVER_THE_LAST_READ = (["read", "page", "turn", "complete", "write", "read"
   (kind): Step => ({ kind, partition: 0, row: "a" as RowKey }),
 );
 
-it("shows a page of rows as it shows a put of each, in both views, in scans and through the cache", () => {
-  fc.assert(
+it("shows a page of rows as it shows a put of each, in both views, in scans and through the cache", async () => {
+  await fc.assert(
     fc.property(fc.array(anyStep, { maxLength: 16, size: "max" }), (steps) => {
       expect(seenIn(steps, true)).toEqual(seenIn(steps, false));
     }),

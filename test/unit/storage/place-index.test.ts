@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { PlaceIndex } from "../../../src/storage/place-index.js";
 
@@ -12,11 +12,11 @@ function slotsOf(index: PlaceIndex, hash: number): number[] {
 
 const ascending = (a: number, b: number): number => a - b;
 
-it("finds every place under its hash, whatever collides, is deleted, or wraps around the end", () => {
+it("finds every place under its hash, whatever collides, is deleted, or wraps around the end", async () => {
   // These hashes begin their searches at the first and the last slots of a table of any size.
   const HASHES = [0, 1, 2, 1021, 1022, 1023, 2047, 2048];
   const anyStep = fc.tuple(fc.constantFrom("add", "add", "delete", "move"), fc.constantFrom(...HASHES));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(anyStep, { maxLength: 80, size: "max" }), (steps) => {
       const index = new PlaceIndex();
       const model = new Map<number, number>();

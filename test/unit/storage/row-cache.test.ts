@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { encodeRowKey, type RowKey } from "../../../src/codec/index.js";
 import { DataType } from "../../../src/crdt/index.js";
@@ -17,8 +17,8 @@ const anyStep = fc.record({
 const rowKeyOf = (name: string): RowKey => encodeRowKey(DataType.register, "b", Buffer.from(name));
 
 describe("the row cache", () => {
-  it("never holds more bytes than it may, and never a value that is not the last", () => {
-    fc.assert(
+  it("never holds more bytes than it may, and never a value that is not the last", async () => {
+    await fc.assert(
       fc.property(
         fc.array(anyStep, { maxLength: 200 }),
         fc.integer({ min: 0, max: 40_000 }),

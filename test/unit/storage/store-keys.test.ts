@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type Actor, actorOf, INCARNATION_MAX, MEMBER_NUMBER_MAX } from "../../../src/causality/index.js";
 import { encodeRowKey, type RowKey } from "../../../src/codec/index.js";
@@ -49,8 +49,8 @@ function holds(range: StoreKeyRange, key: StoreKey): boolean {
 }
 
 describe("the key layout", () => {
-  it("keeps the rows of a partition, and their marks, in one range each, apart from all else", () => {
-    fc.assert(
+  it("keeps the rows of a partition, and their marks, in one range each, apart from all else", async () => {
+    await fc.assert(
       fc.property(anyPartition, anyPartition, anyRowKey, (partition, other, rowKey) => {
         expect(holds(rowRange(partition), rowStoreKey(other, rowKey))).toBe(partition === other);
         expect(holds(aheadRange(partition), aheadKey(other, rowKey))).toBe(partition === other);
@@ -68,14 +68,14 @@ describe("the key layout", () => {
     );
   });
 
-  it("keeps the copies for all homes in one range, by home and then by partition, from any copy on", () => {
+  it("keeps the copies for all homes in one range, by home and then by partition, from any copy on", async () => {
     const anyAddress = fc.record({
       home: fc.integer({ min: 1, max: MEMBER_NUMBER_MAX }),
       partition: anyPartition,
       actor: anyActor,
       counter: anyCounter,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(anyAddress, anyAddress, anyRowKey, (a, b, rowKey) => {
         const [one, other] = [copyKey(a), copyKey(b)];
         expect(copyAddressOf(one)).toEqual(a);
@@ -90,8 +90,8 @@ describe("the key layout", () => {
     );
   });
 
-  it("keeps the journal, and all chunks, in one range each, from any of them on", () => {
-    fc.assert(
+  it("keeps the journal, and all chunks, in one range each, from any of them on", async () => {
+    await fc.assert(
       fc.property(anyPartition, anyCounter, anyCounter, (partition, a, b) => {
         expect(holds(journalRange(), journalKey(a))).toBe(true);
         expect(holds(journalRange(journalKey(b)), journalKey(a))).toBe(a > b);
@@ -105,8 +105,8 @@ describe("the key layout", () => {
     );
   });
 
-  it("keeps all that a replica has of a partition in the ranges of its rows and of its log", () => {
-    fc.assert(
+  it("keeps all that a replica has of a partition in the ranges of its rows and of its log", async () => {
+    await fc.assert(
       fc.property(
         anyPartition,
         anyPartition,
@@ -134,8 +134,8 @@ describe("the key layout", () => {
     );
   });
 
-  it("gives the row key back", () => {
-    fc.assert(
+  it("gives the row key back", async () => {
+    await fc.assert(
       fc.property(anyPartition, anyRowKey, (partition, rowKey) => {
         expect(rowKeyOf(rowStoreKey(partition, rowKey))).toBe(rowKey);
         expect(rowKeyOf(aheadKey(partition, rowKey))).toBe(rowKey);
@@ -143,8 +143,8 @@ describe("the key layout", () => {
     );
   });
 
-  it("goes on right after a row: without it, and with every later one", () => {
-    fc.assert(
+  it("goes on right after a row: without it, and with every later one", async () => {
+    await fc.assert(
       fc.property(anyPartition, anyRowKey, anyRowKey, (partition, after, rowKey) => {
         expect(holds(rowRange(partition, after), rowStoreKey(partition, rowKey))).toBe(rowKey > after);
         expect(holds(aheadRange(partition, after), aheadKey(partition, rowKey))).toBe(rowKey > after);
@@ -152,9 +152,9 @@ describe("the key layout", () => {
     );
   });
 
-  it("orders the log by partition, actor and counter, as numbers", () => {
+  it("orders the log by partition, actor and counter, as numbers", async () => {
     const anyEntry = fc.tuple(anyPartition, anyActor, anyCounter);
-    fc.assert(
+    await fc.assert(
       fc.property(anyEntry, anyEntry, (a, b) => {
         const at = [0, 1, 2].find((index) => a[index] !== b[index]);
         const isBefore = at !== undefined && Number(a[at]) < Number(b[at]);
@@ -163,8 +163,8 @@ describe("the key layout", () => {
     );
   });
 
-  it("gives a dot back, and what is in the key of a chunk or a journal record", () => {
-    fc.assert(
+  it("gives a dot back, and what is in the key of a chunk or a journal record", async () => {
+    await fc.assert(
       fc.property(anyPartition, anyActor, anyCounter, (partition, actor, counter) => {
         expect(dotOfLogKey(logKey(partition, actor, counter))).toEqual({ actor, counter });
         expect(addressOfChunk(chunkKey(partition, counter))).toEqual({ partition, number: counter });
@@ -173,8 +173,8 @@ describe("the key layout", () => {
     );
   });
 
-  it("consists of code units that are bytes", () => {
-    fc.assert(
+  it("consists of code units that are bytes", async () => {
+    await fc.assert(
       fc.property(anyPartition, anyActor, anyCounter, anyRowKey, (partition, actor, counter, rowKey) => {
         for (const key of [
           logKey(partition, actor, counter),

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { CommitFixture } from "./commit-fixture.js";
 
@@ -83,8 +83,8 @@ class Model {
 }
 
 describe("both views, under any interleaving of writes, commits, reads and scans", () => {
-  it.each([0, 400, 64 * 1024])("show what the simple model says (cache of %d bytes)", (cacheBytes) => {
-    fc.assert(
+  it.each([0, 400, 64 * 1024])("show what the simple model says (cache of %d bytes)", async (cacheBytes) => {
+    await fc.assert(
       fc.property(fc.array(anyStep, { maxLength: 60, size: "max" }), (steps) => {
         const f = new CommitFixture("always", cacheBytes);
         const model = new Model();

@@ -403,6 +403,7 @@ describe("house words", () => {
     ["src/node/a.ts", "// biome-ignore lint/style/useConst", "silenced-linter"],
     ["src/node/a.ts", "// biome-ignore lint/style/useConst: <explanation>", "silenced-linter"],
     ["src/node/a.ts", "// biome-ignore lint/style/useConst: ok", "silenced-linter"],
+    ["test/unit/a.test.ts", "fc.assert(property);", "unawaited-property"],
     ["cluster/a.ts", 'const folder = "/home/somebody/data";', "machine-path"],
   ])("%s: %s", (path, line, rule) => {
     expect(found(houseWords, { [path]: `\n${line}` })).toEqual([`${path}:2 ${rule}`]);

@@ -1,5 +1,5 @@
 /** Nodes hold partitions by their capacities, as far as hosts and zones let them. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
   advanceMoves,
@@ -73,17 +73,17 @@ function expectShares(layout: Layout, nodes: readonly Member[], copies: number):
 }
 
 describe("a node holds its share by capacity to within one partition, and so to within 15 % of a share of seven or more,", () => {
-  it("in a new cluster, unless a host or a zone is too large", () => {
-    fc.assert(
+  it("in a new cluster, unless a host or a zone is too large", async () => {
+    await fc.assert(
       fc.property(anyRegion.filter(isSpreadOut), (region) =>
         expectShares(layoutOf(region), region.nodes, region.replicas),
       ),
     );
   });
 
-  it("after a change from any other capacities, also from none", () => {
+  it("after a change from any other capacities, also from none", async () => {
     const anyBefore = fc.array(fc.nat({ max: 10 }), { minLength: 14, maxLength: 14 });
-    fc.assert(
+    await fc.assert(
       fc.property(anyRegion.filter(isSpreadOut), anyBefore, ({ nodes, replicas }, before) => {
         const former = nodes.map((node, at) => ({ ...node, capacity: at === 0 ? 1 : (before[at] ?? 0) }));
         const capacities = new Map(nodes.map(({ capacity = 1, nodeId }) => [nodeId, capacity]));
@@ -97,13 +97,13 @@ describe("a node holds its share by capacity to within one partition, and so to 
 
   it.each(["host", "zone"])(
     "of what is left beside a %s that is too large, which holds one copy of everything",
-    (place) => {
+    async (place) => {
       const fitting = anyRegion.filter(
         (region) =>
           isSpreadOut(region) &&
           (place === "host" || new Set(region.nodes.map(({ zone }) => zone)).size >= region.replicas),
       );
-      fc.assert(
+      await fc.assert(
         fc.property(fitting, fc.integer({ min: 1, max: 3 }), ({ nodes, replicas }, count) => {
           const others = place === "host" ? nodes.map((node) => ({ ...node, zone: "z1" })) : nodes;
           const large = Array.from({ length: count }, (_, at) => {

@@ -1,5 +1,5 @@
 /** Clusters to try placement on: members by hand, and arbitrary ones for properties. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Layout, Member } from "../../../src/topology/index.js";
 
 /** A valid member; its own host in the one zone of its region unless told otherwise. */

@@ -1,5 +1,5 @@
 /** What a list of members may say of a cluster that has data, and what it may not. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
   applyChange,
@@ -30,8 +30,8 @@ function refusal(present: Layout, listed: Layout): string {
 }
 
 describe("a list that is as it was", () => {
-  it("changes nothing, whatever the cluster looks like", () => {
-    fc.assert(
+  it("changes nothing, whatever the cluster looks like", async () => {
+    await fc.assert(
       fc.property(anyCluster, fc.integer({ min: 1, max: 4 }), (nodes, replicas) => {
         const layout = listOf(nodes, replicas);
         expect(continued(layout, layout)).toEqual(layout);

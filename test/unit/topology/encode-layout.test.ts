@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
   changeLayout,
@@ -48,8 +48,8 @@ describe("encodeLayout and decodeLayout", () => {
     expect(decodeLayout(bytes).clusterId).toBe("two");
   });
 
-  it("give back the same layout", () => {
-    fc.assert(
+  it("give back the same layout", async () => {
+    await fc.assert(
       fc.property(anyCluster, fc.integer({ min: 1, max: 4 }), (nodes, replicasPerRegion) => {
         const layout = createLayout({
           clusterId: "test",
@@ -156,7 +156,7 @@ describe("encodeLayout and decodeLayout", () => {
     expect(() => decodeLayout(Buffer.from(text))).toThrow(LayoutError);
   });
 
-  it("throw nothing but LayoutError on bytes, on JSON, and on layouts with one value replaced", () => {
+  it("throw nothing but LayoutError on bytes, on JSON, and on layouts with one value replaced", async () => {
     const step = fc.oneof(
       fc.constantFrom(...Object.keys(sample), ...Object.keys(sample.members[0] ?? {})),
       fc.nat(3),
@@ -171,7 +171,7 @@ describe("encodeLayout and decodeLayout", () => {
         )
         .map(([path, value]) => Buffer.from(JSON.stringify(damaged(path, value)))),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(hostile, (bytes) => {
         try {
           decodeLayout(bytes);

@@ -1,5 +1,5 @@
 /** Layouts that grow, shrink and move: whatever an operator does, each one is a valid successor, and each move ends. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
   abortChange,
@@ -279,8 +279,8 @@ describe("whatever operators do", () => {
     }
   }
 
-  it("each layout reads back as it was written, follows the one before, and each move ends with even loads", () => {
-    fc.assert(
+  it("each layout reads back as it was written, follows the one before, and each move ends with even loads", async () => {
+    await fc.assert(
       fc.property(steps, (plan) => {
         let layout = layoutOf(3, 2, 16);
         for (const [count, step] of plan.entries()) {

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
   createLayout,
@@ -83,8 +83,8 @@ describe("LayoutView", () => {
     expect(view.partitionOf("b", key)).toBe(partitionOf("b", key, 16));
   });
 
-  it("cuts each replica set by region, in order", () => {
-    fc.assert(
+  it("cuts each replica set by region, in order", async () => {
+    await fc.assert(
       fc.property(anyCluster, (nodes) => {
         const any = createLayout({ clusterId: "test", partitionCount: 4, members: nodes });
         const anyView = new LayoutView(any);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { changeLayout, createLayout, type Layout, type Member } from "../../../src/topology/index.js";
 import { bestPlacement } from "./best-placement.js";
@@ -15,8 +15,8 @@ function squares(layout: Layout): number {
 const anyReplicas = fc.integer({ min: 1, max: 4 });
 
 describe("changing a layout", () => {
-  it("moves nothing when nothing changed", () => {
-    fc.assert(
+  it("moves nothing when nothing changed", async () => {
+    await fc.assert(
       fc.property(anyCluster, anyReplicas, (nodes, replicas) => {
         const before = layoutOf(nodes, replicas);
         expect(changeLayout(before, { members: nodes }).replicaSets).toEqual(before.replicaSets);
@@ -24,8 +24,8 @@ describe("changing a layout", () => {
     );
   });
 
-  it("moves to a new node its equal share, rounded down, and nothing between the others", () => {
-    fc.assert(
+  it("moves to a new node its equal share, rounded down, and nothing between the others", async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 20 }), anyReplicas, (size, replicas) => {
         const before = layoutOf(members(size), replicas, 256);
         const after = changeLayout(before, { members: members(size + 1) });
@@ -38,11 +38,11 @@ describe("changing a layout", () => {
     );
   });
 
-  it("moves only what a leaving node held", () => {
+  it("moves only what a leaving node held", async () => {
     const leaving = fc
       .integer({ min: 2, max: 20 })
       .chain((size) => fc.record({ size: fc.constant(size), number: fc.integer({ min: 1, max: size }) }));
-    fc.assert(
+    await fc.assert(
       fc.property(leaving, anyReplicas, ({ size, number }, replicas) => {
         const before = layoutOf(members(size), replicas, 256);
         const after = changeLayout(before, {
@@ -56,14 +56,14 @@ describe("changing a layout", () => {
     );
   });
 
-  it("balances as well as possible, then moves as little as possible, whatever came before", () => {
+  it("balances as well as possible, then moves as little as possible, whatever came before", async () => {
     const nodes = regionOf("eu", 6);
     const replicas = fc.integer({ min: 1, max: 4 });
     const sets = fc.array(fc.uniqueArray(fc.integer({ min: 1, max: 8 }), { maxLength: 4 }), {
       minLength: 4,
       maxLength: 4,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(nodes, replicas, sets, (staying, replicasPerRegion, replicaSets) => {
         const before = { ...layoutOf(members(8), replicasPerRegion, 4), replicaSets };
         const moving = staying.map((node) => ({ ...node, nodeId: `n${node.number}` }));
@@ -75,8 +75,8 @@ describe("changing a layout", () => {
     );
   });
 
-  it("leaves the other regions alone, order of preference included", () => {
-    fc.assert(
+  it("leaves the other regions alone, order of preference included", async () => {
+    await fc.assert(
       fc.property(regionOf("eu", 6), regionOf("us", 6, 100), anyReplicas, (eu, us, replicas) => {
         const before = layoutOf([...eu, ...us], replicas);
         const after = changeLayout(before, { members: [...eu, ...us, member(900, { region: "us" })] });
@@ -97,9 +97,9 @@ describe("changing a layout", () => {
     expect(rangeOf(loadsOf(four))).toBeLessThanOrEqual(1);
   });
 
-  it("keeps its balance through a long life of coming and going", () => {
+  it("keeps its balance through a long life of coming and going", async () => {
     const steps = fc.array(fc.nat({ max: 11 }), { minLength: 1, maxLength: 12 });
-    fc.assert(
+    await fc.assert(
       fc.property(steps, (toggles) => {
         const spare = 1000;
         let layout = layoutOf([...members(12), ...members(1, {}, spare)], 3, 64);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import xxhash from "xxhash-wasm";
 import { partitionOf } from "../../../src/topology/index.js";
@@ -27,11 +27,11 @@ describe("partitionOf", () => {
     expect(partitionOf(bucket, key, 256)).toBe(of256);
   });
 
-  it("is the hash of length, bucket and key for buckets and keys of any length", () => {
+  it("is the hash of length, bucket and key for buckets and keys of any length", async () => {
     const bucket = fc.oneof(fc.string({ unit: "binary" }), fc.string({ minLength: 400, maxLength: 700 }));
     const key = fc.uint8Array({ maxLength: 1200 }).map((bytes) => bytes.map((byte) => byte & 0x3f));
     const power = fc.integer({ min: 0, max: 16 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.tuple(bucket, key, power), { minLength: 1, maxLength: 5 }), (calls) => {
         for (const [name, bytes, exponent] of calls) {
           const count = 2 ** exponent;

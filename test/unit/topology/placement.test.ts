@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { createLayout, type Layout, layoutHash, type Member } from "../../../src/topology/index.js";
 import { anyCluster, loadsOf, member, members, rangeOf, regionOf } from "./clusters.js";
@@ -29,8 +29,8 @@ function subsets(numbers: readonly number[]): number[][] {
 }
 
 describe("placement", () => {
-  it("gives every partition min(replicas, nodes) different nodes of each region, regions by name", () => {
-    fc.assert(
+  it("gives every partition min(replicas, nodes) different nodes of each region, regions by name", async () => {
+    await fc.assert(
       fc.property(anyCluster, anyReplicas, (nodes, replicas) => {
         const regionOfNumber = new Map(nodes.map(({ number, region }) => [number, region]));
         const regions = [...new Set(nodes.map(({ region }) => region))].sort();
@@ -48,8 +48,8 @@ describe("placement", () => {
     );
   });
 
-  it("uses as many hosts, then as many zones, as there are, up to the replicas", () => {
-    fc.assert(
+  it("uses as many hosts, then as many zones, as there are, up to the replicas", async () => {
+    await fc.assert(
       fc.property(regionOf("eu", 9), anyReplicas, (nodes, replicas) => {
         const byNumber = new Map(nodes.map((node) => [node.number, node]));
         const hosts = new Set(nodes.map(({ host }) => host)).size;
@@ -72,10 +72,10 @@ describe("placement", () => {
     expect([0, 1, 2].map((position) => rangeOf(loadsOf(layout, position)))).toEqual([1, 1, 2]);
   });
 
-  it("balances loads and first replicas to within one, second ones to within two, where nothing forbids it", () => {
+  it("balances loads and first replicas to within one, second ones to within two, where nothing forbids it", async () => {
     const sizes = fc.integer({ min: 1, max: 24 });
     const powers = fc.integer({ min: 0, max: 9 });
-    fc.assert(
+    await fc.assert(
       fc.property(sizes, anyReplicas, powers, (size, replicas, power) => {
         const layout = layoutOf(members(size), replicas, 2 ** power);
         expect(rangeOf(loadsOf(layout))).toBeLessThanOrEqual(1);
@@ -86,8 +86,8 @@ describe("placement", () => {
     );
   });
 
-  it("makes no node the first replica more often than the sets force it to be", () => {
-    fc.assert(
+  it("makes no node the first replica more often than the sets force it to be", async () => {
+    await fc.assert(
       fc.property(regionOf("eu", 7), anyReplicas, (nodes, replicas) => {
         const layout = layoutOf(nodes, replicas, 32);
         expect(Math.max(...loadsOf(layout, 0).values())).toBe(leastPossibleFirsts(layout));
@@ -131,14 +131,14 @@ describe("placement", () => {
     }
   });
 
-  it("does not depend on the order in which members are listed", () => {
+  it("does not depend on the order in which members are listed", async () => {
     const shuffled = anyCluster.chain((nodes) =>
       fc.tuple(
         fc.constant(nodes),
         fc.shuffledSubarray(nodes, { minLength: nodes.length, maxLength: nodes.length }),
       ),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(shuffled, anyReplicas, ([nodes, others], replicas) => {
         expect(layoutOf(others, replicas)).toEqual(layoutOf(nodes, replicas));
       }),

@@ -1,5 +1,5 @@
 /** Taking a member out of a layout: who stays keeps what it has. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
   abortChange,
@@ -40,8 +40,8 @@ describe("removing a member", () => {
     picks: fc.array(fc.nat({ max: 30 }), { minLength: 1, maxLength: 4 }),
   });
 
-  it("takes no replica from who stays, and keeps replicas on different hosts and zones while they suffice", () => {
-    fc.assert(
+  it("takes no replica from who stays, and keeps replicas on different hosts and zones while they suffice", async () => {
+    await fc.assert(
       fc.property(removals, ({ nodes, replicas, picks }) => {
         let before = layoutOf(nodes, replicas);
         for (const pick of picks) {

@@ -10,7 +10,6 @@ import {
   decodeLayout,
   encodeLayout,
   giveUpMembers,
-  groupBy,
   type Layout,
   LayoutError,
   letGo,
@@ -35,7 +34,7 @@ type Draw = (bound: number) => number;
 const takesData = ({ capacity }: Member): boolean => capacity !== 0;
 const idsOf = (nodes: readonly Member[]): string[] => nodes.map(({ nodeId }) => nodeId);
 const by = (nodes: readonly Member[], key: "host" | "zone" | "region"): Member[][] => [
-  ...groupBy(nodes, (node) => node[key]).values(),
+  ...Map.groupBy(nodes, (node) => node[key]).values(),
 ];
 const among = (nodes: readonly Member[], set: readonly number[] = []): Member[] =>
   nodes.filter(({ number }) => set.includes(number));

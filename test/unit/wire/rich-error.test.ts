@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { decodeStatusDetails, encodeStatusDetails, statusMessage } from "../../../src/wire/index.js";
 
@@ -15,8 +15,8 @@ const error = fc.record({
 });
 
 describe("status details", () => {
-  it("come back as they went in", () => {
-    fc.assert(
+  it("come back as they went in", async () => {
+    await fc.assert(
       fc.property(error, (details) => {
         expect(decodeStatusDetails(encodeStatusDetails(details))).toEqual(details);
       }),
@@ -31,13 +31,13 @@ describe("status details", () => {
     expect([...bytes]).toEqual([0x08, 14, 0x12, 1, 0x6d, 0x1a, any.length, ...any]);
   });
 
-  it("of hostile bytes are undefined, or something of the right shape", () => {
-    fc.assert(
+  it("of hostile bytes are undefined, or something of the right shape", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         expect(decodeStatusDetails(Buffer.from(bytes))).toBeUndefined();
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(error, fc.nat(), fc.integer({ min: 1, max: 255 }), (details, at, flip) => {
         const bytes = encodeStatusDetails(details);
         const index = at % bytes.length;
@@ -72,8 +72,8 @@ describe("status details", () => {
 });
 
 describe("a status message", () => {
-  it("is text that gRPC can send, whatever it quotes", () => {
-    fc.assert(
+  it("is text that gRPC can send, whatever it quotes", async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: "binary", maxLength: 1_200 }), fc.nat(600), (quoted, pad) => {
         const message = statusMessage(`${"😀".repeat(pad)}${quoted}\ud800`);
         expect(() => encodeURI(message)).not.toThrow();

@@ -78,7 +78,7 @@ export async function readChain(
   }
   chain.replaced.sort((a, b) => momentsOf(a).length - momentsOf(b).length);
   const left = links.filter(({ name }) => !replaced.has(name));
-  for (let last = chain.links[0]; last !== undefined; ) {
+  for (let last = chain.links[0]; last !== undefined;) {
     const { id } = last;
     last = left.find(({ sinceId }) => sinceId === id);
     if (last === undefined) break;

@@ -151,7 +151,7 @@ export class RangeCompactor {
     this.#isInRound = true;
     const partBytes = this.#limits.partBytes / LIVE_PARTS;
     let [allBytes, freedBytes] = [0, 0];
-    for (let start: Buffer = Buffer.alloc(0); start.compare(BEHIND_ALL_KEYS) < 0; ) {
+    for (let start: Buffer = Buffer.alloc(0); start.compare(BEHIND_ALL_KEYS) < 0;) {
       const end = await this.#endOfPart(start, BEHIND_ALL_KEYS, partBytes);
       const bytes = await this.#sizeOf(start, end);
       while (
@@ -197,7 +197,7 @@ export class RangeCompactor {
   /** Returns by how many bytes the tables have shrunk. */
   async #compact({ from, to }: Group): Promise<number> {
     let freedBytes = 0;
-    for (let start = from; start.compare(to) < 0; ) {
+    for (let start = from; start.compare(to) < 0;) {
       const end = await this.#endOfPart(start, to, this.#limits.partBytes);
       const bytes = await this.#sizeOf(start, end);
       while (!this.#owner.mayBegin(this.roomNeeded())) await this.#sleep(AGAIN_MS);

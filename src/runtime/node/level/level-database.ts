@@ -2,7 +2,10 @@ import { Buffer } from "node:buffer";
 import type { AbstractLevel } from "abstract-level";
 import type { Key } from "../../store.js";
 
-/** A database whose keys and values are buffers. */
+/**
+ * A database whose keys and values are buffers. The types of `level` refer to themselves, so whether the compiler takes a `Level` for one
+ * depends on the order in which it checks the files. A cast settles that.
+ */
 export type LevelDatabase = AbstractLevel<string | Buffer | Uint8Array, Buffer, Buffer>;
 
 /** The same bytes, not a copy. */

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type Ceiling, inFlight, inTurns, median } from "../../../../bench/ceilings/ceiling.js";
 import { frame, itemsOf } from "../../../../bench/ceilings/echo-service.js";
@@ -52,12 +52,12 @@ describe("ceilings", () => {
 });
 
 describe("a frame of the echo", () => {
-  it("holds its items", () => {
+  it("holds its items", async () => {
     const item = fc.record({
       id: fc.nat({ max: 2 ** 32 - 1 }),
       payload: fc.uint8Array({ maxLength: 300 }).map((bytes) => Buffer.from(bytes)),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(item), (items) => {
         expect(itemsOf(frame(items))).toEqual(items);
       }),

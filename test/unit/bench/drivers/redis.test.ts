@@ -25,7 +25,7 @@ class FakeRedis {
     this.#server = createServer((socket) => {
       this.sockets.add(socket);
       const reader = new RespReader();
-      socket.on("data", (chunk) => {
+      socket.on("data", (chunk: Buffer) => {
         for (const command of reader.push(chunk)) {
           if (!Array.isArray(command)) continue;
           const parts = command.map(String);

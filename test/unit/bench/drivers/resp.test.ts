@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { encodeCommand, RespError, RespReader, type RespReply } from "../../../../bench/drivers/resp.js";
 
@@ -21,8 +21,8 @@ const leaf = fc.oneof(
 const reply: fc.Arbitrary<RespReply> = fc.oneof(leaf, fc.array(leaf, { maxLength: 4 }));
 
 describe("RESP2", () => {
-  it("is read whole, wherever its pieces end", () => {
-    fc.assert(
+  it("is read whole, wherever its pieces end", async () => {
+    await fc.assert(
       fc.property(
         fc.array(reply, { maxLength: 8 }),
         fc.array(fc.nat({ max: 9 }), { minLength: 1 }),

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { fnv64, hashModulo, hashToText } from "../../../../bench/workload/fnv.js";
 
@@ -17,8 +17,8 @@ function ycsbHash(item: number): bigint {
 const item = fc.integer({ min: 0, max: Number.MAX_SAFE_INTEGER });
 
 describe("the hash of an item", () => {
-  it("is YCSB's, without its sign", () => {
-    fc.assert(
+  it("is YCSB's, without its sign", async () => {
+    await fc.assert(
       fc.property(item, (number) => {
         expect(hashToText(fnv64(number), 10)).toBe(ycsbHash(number).toString());
       }),
@@ -32,8 +32,8 @@ describe("the hash of an item", () => {
     ]);
   });
 
-  it("has a remainder for every bound that key spaces may have", () => {
-    fc.assert(
+  it("has a remainder for every bound that key spaces may have", async () => {
+    await fc.assert(
       fc.property(item, fc.integer({ min: 1, max: 2 ** 36 }), (number, bound) => {
         expect(hashModulo(fnv64(number), bound)).toBe(Number(ycsbHash(number) % BigInt(bound)));
       }),

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
   type Operation,
@@ -102,8 +102,8 @@ describe("the operations of a workload", () => {
 });
 
 describe("inserted items", () => {
-  it("are there up to the first that is under way, in whatever order inserts end", () => {
-    fc.assert(
+  it("are there up to the first that is under way, in whatever order inserts end", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.nat({ max: 7 }), { maxLength: 40 }), (picks) => {
         const items = new InsertedItems(10);
         const underWay: number[] = [];

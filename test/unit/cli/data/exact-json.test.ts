@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { parseExactJson } from "../../../../src/cli/data/exact-json.js";
 
@@ -29,14 +29,14 @@ describe("JSON with numbers as they are written", () => {
     expect(parseExactJson(text)).toEqual(JSON.parse(text));
   });
 
-  it("takes whatever a number, or text, is written as", () => {
+  it("takes whatever a number, or text, is written as", async () => {
     const value = fc.oneof(
       fc.double({ noNaN: true, noDefaultInfinity: true }),
       fc.integer({ min: 53, max: 1_023 }).map((exponent) => 2 ** exponent),
       fc.jsonValue(),
       fc.string({ unit: fc.constantFrom('"', "\\", "9", "e", "-") }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(value), (values) => {
         const text = JSON.stringify(values);
         expect(parseExactJson(text)).toEqual(JSON.parse(text));

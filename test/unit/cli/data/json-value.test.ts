@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { fromJson, parseBase64, showInLine, showValue, toJson } from "../../../../src/cli/data/json-value.js";
 
@@ -20,8 +20,8 @@ const storedValue = fc.letrec<{ value: unknown }>((tie) => ({
 })).value;
 
 describe("values as JSON", () => {
-  it("come back as they went, through text", () => {
-    fc.assert(
+  it("come back as they went, through text", async () => {
+    await fc.assert(
       fc.property(storedValue, (value) => {
         expect(fromJson(JSON.parse(JSON.stringify(toJson(value))))).toEqual(value);
       }),

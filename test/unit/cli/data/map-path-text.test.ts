@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { formatPath, parsePath } from "../../../../src/cli/data/map-path-text.js";
 
@@ -14,11 +14,11 @@ describe("a path of a map as one word", () => {
     expect(formatPath(steps)).toBe(text);
   });
 
-  it("comes back from what it is written as, whatever the steps", () => {
+  it("comes back from what it is written as, whatever the steps", async () => {
     const steps = fc.array(fc.string({ minLength: 1, unit: fc.constantFrom("a", "/", "\\", "é", " ") }), {
       minLength: 1,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(steps, (path) => {
         expect(parsePath(formatPath(path))).toEqual(path);
       }),

@@ -5,7 +5,7 @@ import { open } from "node:fs/promises";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { openLines, type TextLine, textLines } from "../../../../src/cli/data/text-lines.js";
 
@@ -30,7 +30,7 @@ describe("lines of a file", () => {
   it("are the same however the file is cut into pieces", async () => {
     const line = fc.string({ unit: "grapheme" }).map((text) => text.replaceAll(/[\r\n\uFEFF]/g, "é"));
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(line, { minLength: 1 }),
         fc.array(fc.nat(7)),
         fc.constantFrom("\n", "\r\n"),

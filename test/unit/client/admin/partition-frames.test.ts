@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import {
   countRows,
@@ -19,8 +19,8 @@ const row = fc.record({
   expiresAtMs: fc.maxSafeNat(),
 }) satisfies fc.Arbitrary<admin.PartitionRow>;
 
-test("a message says what it holds without being decoded", () => {
-  fc.assert(
+test("a message says what it holds without being decoded", async () => {
+  await fc.assert(
     fc.property(fc.array(row, { maxLength: 20 }), fc.boolean(), fc.nat(), (rows, isLast, rowsTotal) => {
       const frame = responseSerialize({
         rows,
@@ -44,8 +44,8 @@ test("a message says what it holds without being decoded", () => {
   );
 });
 
-test("the pieces of a message have all of its rows, in order, and no more than asked for", () => {
-  fc.assert(
+test("the pieces of a message have all of its rows, in order, and no more than asked for", async () => {
+  await fc.assert(
     fc.property(fc.array(row, { maxLength: 30 }), fc.integer({ min: 1, max: 7 }), (rows, rowsMax) => {
       const frame = responseSerialize({ rows, isLast: true, rowsTotal: rows.length, takenAtMs: 5 });
       const pieces = [...splitFrame(frame, rowsMax, 500)].map((piece) => ({

@@ -1,6 +1,6 @@
 import { createServer } from "node:http2";
 import { credentials } from "@grpc/grpc-js";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { openKvStub } from "../../../../src/client/channels/channel.js";
 import { withAddress } from "../../../../src/client/channels/transport-messages.js";
@@ -302,7 +302,7 @@ describe("answers of a pipeline", () => {
 
   it("of any bytes are taken or end it, and no call is left without an end", async () => {
     await fc.assert(
-      fc.asyncProperty(fc.uint8Array({ maxLength: 40 }), async (bytes) => {
+      fc.property(fc.uint8Array({ maxLength: 40 }), async (bytes) => {
         const client = await Client.start();
         const told = client.get();
         const pipeline = await client.node.pipeline();

@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { createServer } from "node:http2";
+import { createServer, type ServerHttp2Stream } from "node:http2";
 import type { AddressInfo } from "node:net";
 import { credentials } from "@grpc/grpc-js";
 import { expect, it, onTestFinished, vi } from "vitest";
@@ -10,12 +10,15 @@ it("a large request counts as sent only once the connection has taken it", async
   const bytes = 900_000;
   let arrivedBytes = 0;
   // The client cannot be further ahead than the window of the server.
-  const server = createServer({ settings: { initialWindowSize: 65_535 } }).on("stream", (stream) => {
-    stream.on("data", (chunk: Buffer) => {
-      arrivedBytes += chunk.length;
-    });
-    stream.on("end", () => stream.respond({ "grpc-status": "12" }, { endStream: true }));
-  });
+  const server = createServer({ settings: { initialWindowSize: 65_535 } }).on(
+    "stream",
+    (stream: ServerHttp2Stream) => {
+      stream.on("data", (chunk: Buffer) => {
+        arrivedBytes += chunk.length;
+      });
+      stream.on("end", () => stream.respond({ "grpc-status": "12" }, { endStream: true }));
+    },
+  );
   await once(server.listen(0, "127.0.0.1"), "listening");
   const stub = openKvStub(
     `127.0.0.1:${(server.address() as AddressInfo).port}`,

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { Balancing } from "../../../../src/client/options/settings.js";
 import { balancingPolicy, type Candidate } from "../../../../src/client/routing/balancing.js";
@@ -46,8 +46,8 @@ function firsts(policyOf: Balancing, list: readonly Candidate[], requests: numbe
 }
 
 describe("every policy", () => {
-  it("returns each candidate once, time after time, and leaves the argument as it is", () => {
-    fc.assert(
+  it("returns each candidate once, time after time, and leaves the argument as it is", async () => {
+    await fc.assert(
       fc.property(balancing, candidates, fc.array(uniform, { minLength: 1 }), (choice, list, numbers) => {
         let taken = 0;
         const policy = balancingPolicy(choice, () => numbers[taken++ % numbers.length] ?? 0);
@@ -64,8 +64,8 @@ describe("every policy", () => {
 });
 
 describe("the policies", () => {
-  it("layout keeps the preference order", () => {
-    fc.assert(
+  it("layout keeps the preference order", async () => {
+    await fc.assert(
       fc.property(candidates, (list) => {
         expect(balancingPolicy("layout", Math.random).order(list)).toEqual(list);
       }),
@@ -76,8 +76,8 @@ describe("the policies", () => {
     expect([...firsts("round-robin", nodes("a", "b", "c"), 300).values()]).toEqual([100, 100, 100]);
   });
 
-  it("least-loaded goes by requests in flight, and among equals by preference", () => {
-    fc.assert(
+  it("least-loaded goes by requests in flight, and among equals by preference", async () => {
+    await fc.assert(
       fc.property(candidates, (list) => {
         const order = balancingPolicy("least-loaded", Math.random).order(list);
         for (const [index, node] of order.entries()) {

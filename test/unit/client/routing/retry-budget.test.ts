@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { RetryBudget, RetryBudgets } from "../../../../src/client/routing/retry-budget.js";
 
@@ -21,13 +21,13 @@ describe("a retry budget", () => {
     expect(allowed).toHaveLength(10);
   });
 
-  it("never allows more retries than capacity, requests and time have paid for", () => {
+  it("never allows more retries than capacity, requests and time have paid for", async () => {
     const step = fc.oneof(
       fc.record({ kind: fc.constant("request") }),
       fc.record({ kind: fc.constant("retry") }),
       fc.record({ kind: fc.constant("wait"), ms: fc.nat(3_000) }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 300 }), (steps) => {
         const budget = new RetryBudget(limits, 0);
         let [nowMs, requests, retries] = [0, 0, 0];

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { planShares } from "../../../../src/client/subscriptions/share-plan.js";
 
@@ -23,10 +23,10 @@ describe("the shares of a consumer", () => {
     expect(planShares(stateOf(["a"], free), "b")).toEqual({ claim: [], release: [] });
   });
 
-  it("settle: each is followed by one consumer, and none has two more than another", () => {
+  it("settle: each is followed by one consumer, and none has two more than another", async () => {
     const ids = fc.uniqueArray(fc.string({ minLength: 1, maxLength: 3 }), { minLength: 1, maxLength: 20 });
     const before = fc.array(fc.tuple(fc.nat(15), fc.nat(25)), { maxLength: 16 });
-    fc.assert(
+    await fc.assert(
       fc.property(ids, before, (consumers, held) => {
         const holders = new Map(held.map(([index, at]) => [index, consumers[at] ?? "gone"]));
         for (const give of [true, false])

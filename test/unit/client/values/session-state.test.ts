@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { actorOf, VersionVector } from "../../../../src/causality/index.js";
 import { SessionState } from "../../../../src/client/values/session-state.js";
@@ -71,14 +71,14 @@ describe("what a session has seen", () => {
     expect(state.text).toBe(textOf({ 2: { 1: 2 } }));
   });
 
-  it("covers all that any answer saw anew, and of what was known all that no answer left out", () => {
+  it("covers all that any answer saw anew, and of what was known all that no answer left out", async () => {
     const [partitions, members] = [
       [1, 2],
       [1, 2, 3],
     ];
     const cell = fc.record({ known: fc.nat(3), answers: fc.array(fc.integer({ min: LEFT_OUT, max: 3 })) });
     const cells = partitions.flatMap((partition) => members.map((member) => ({ partition, member })));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.tuple(...cells.map(() => cell)), fc.integer({ min: 1, max: 4 }), (drawn, calls) => {
         /** What a token says of each cell, 0 for nothing: a server raises it, or leaves it out as known to everybody. */
         const said = (call: number) =>

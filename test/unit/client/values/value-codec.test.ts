@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { pack } from "msgpackr";
 import { describe, expect, it } from "vitest";
 import type { Codec } from "../../../../src/client/index.js";
@@ -32,8 +32,8 @@ const value = fc
   .tree.filter((tree) => tree !== undefined);
 
 describe("the codec of a bucket that names none", () => {
-  it("gives back what it was given", () => {
-    fc.assert(
+  it("gives back what it was given", async () => {
+    await fc.assert(
       fc.property(value, (original) => {
         expect(auto.decode(auto.encode(original))).toEqual(original);
       }),
@@ -86,9 +86,9 @@ describe("the codec of a bucket that names none", () => {
 });
 
 describe("stored bytes that are hostile or damaged", () => {
-  it("decode to a value or fail with DATA_LOSS, and never crash", () => {
+  it("decode to a value or fail with DATA_LOSS, and never crash", async () => {
     const encoding = fc.constantFrom("text", "msgpack", "json", "bytes");
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), encoding, (data, kind) => {
         try {
           decodeValue(auto, { data, encoding: kind }, { bucket: "b", key: "k" });
@@ -115,8 +115,8 @@ describe("stored bytes that are hostile or damaged", () => {
     expect(msgpackFault(Uint8Array.from(bytes))).toContain(fault);
   });
 
-  it("pass the check exactly when they are one whole value of an encoder", () => {
-    fc.assert(
+  it("pass the check exactly when they are one whole value of an encoder", async () => {
+    await fc.assert(
       fc.property(fc.jsonValue({ maxDepth: 4 }), fc.nat(), (original, cut) => {
         const data = pack(original);
         expect(msgpackFault(data)).toBeUndefined();

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { Bandwidth } from "../../../../cluster/links/bandwidth.js";
 
@@ -11,9 +11,9 @@ it("lets bytes leave one after another at its rate", () => {
   expect(bandwidth.backlogMs(300)).toBe(0);
 });
 
-it("never lets more through in any span than its rate allows", () => {
+it("never lets more through in any span than its rate allows", async () => {
   const step = fc.record({ waitMs: fc.nat(50), bytes: fc.integer({ min: 1, max: 1000 }) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 1 }), (steps) => {
       const bandwidth = new Bandwidth(8000);
       let nowMs = 0;

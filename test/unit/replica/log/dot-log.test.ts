@@ -1,5 +1,5 @@
 /** The log of a partition, compared with a plain list, over batches, chunks, restarts and trims. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type Actor, VersionVector } from "../../../../src/causality/index.js";
 import { StoredEntries, sealRecord, writeLoggedDots } from "../../../../src/codec/index.js";
@@ -29,13 +29,13 @@ const anyStep = fc.oneof(
 );
 
 describe("a log", () => {
-  it("has every entry and request id above the floor, wherever they are, and after any restart", () => {
+  it("has every entry and request id above the floor, wherever they are, and after any restart", async () => {
     const sizes = fc.record({
       chunk: fc.integer({ min: 1, max: 6 }),
       journal: fc.integer({ min: 1, max: 20 }),
       isOfFormat1: fc.boolean(),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(anyStep, { maxLength: 30 }), sizes, (steps, { chunk, isOfFormat1, journal }) => {
         withKnobs({ "log-chunk-entries": chunk, "journal-entries": journal }, () => {
           const f = new ReplicaFixture(new SimulatedWorld(steps.length + 1), 1, undefined, isOfFormat1);
@@ -88,10 +88,10 @@ describe("a log", () => {
     expect(f.replica.findRequest(idOf(1))).toBeUndefined();
   });
 
-  it("is taken over as a whole by a replica that has nothing, and goes on there", () => {
+  it("is taken over as a whole by a replica that has nothing, and goes on there", async () => {
     const sizes = fc.record({ chunk: fc.integer({ min: 1, max: 6 }), page: fc.integer({ min: 1, max: 3 }) });
     const anyWrites = fc.tuple(fc.nat({ max: 12 }), fc.nat({ max: 12 }), fc.nat({ max: 12 }));
-    fc.assert(
+    await fc.assert(
       fc.property(anyWrites, sizes, fc.boolean(), (counts, { chunk, page }, isOfFormat1) => {
         withKnobs({ "log-chunk-entries": chunk }, () => {
           const written: Written[] = [];

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { actorOf, VersionVector } from "../../../../src/causality/index.js";
 import { encodeRowKey, RecordDamagedError } from "../../../../src/codec/index.js";
@@ -27,8 +27,8 @@ const anyRecord = fc.record({
 });
 
 describe("the record of a catch-up under way", () => {
-  it("comes back as it was", () => {
-    fc.assert(
+  it("comes back as it was", async () => {
+    await fc.assert(
       fc.property(anyRecord, (record) => {
         const read = openCatchUp(3, sealCatchUp(3, record));
         for (const name of ["begin", "target", "position"] as const)

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { CatchUpThrottle } from "../../../../src/replication/catch-up/throttle.js";
 
@@ -21,8 +21,8 @@ function takenIn10s(pageBytes: number, hasLiveWrites: boolean): number {
 }
 
 describe("the throttle of catch-ups", () => {
-  it("keeps to its budget, and uses it", () => {
-    fc.assert(
+  it("keeps to its budget, and uses it", async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1_000, max: 500_000 }), (pageBytes) => {
         const bytes = takenIn10s(pageBytes, false);
         expect(bytes).toBeLessThanOrEqual(11 * RATE + pageBytes);

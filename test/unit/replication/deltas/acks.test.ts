@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { actorOf, VersionVector } from "../../../../src/causality/index.js";
 import { AckSender, PeerClocks } from "../../../../src/replication/deltas/acks.js";
@@ -122,7 +122,7 @@ describe("what each peer is known to hold", () => {
 describe("writes that wait", () => {
   const members = [1, 2, 3];
 
-  it("are told of every acknowledgement of a counter at or above theirs, once a member", () => {
+  it("are told of every acknowledgement of a counter at or above theirs, once a member", async () => {
     const events = fc.array(
       fc.oneof(
         fc.record({ kind: fc.constant("write" as const), remove: fc.boolean() }),
@@ -134,7 +134,7 @@ describe("writes that wait", () => {
       ),
       { maxLength: 60 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(events, (history) => {
         const pending = new PendingWrites();
         const waiting = new Map<number, { tracker: QuorumTracker; held: Set<number> }>();

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { actorOf, hlcAt } from "../../../../src/causality/index.js";
 import type { Delta } from "../../../../src/codec/index.js";
@@ -22,9 +22,9 @@ function lagged(lagMs: number, wallMs = WALL_MS): Delta {
 }
 
 describe("LagTracker", () => {
-  it("tells quantiles at most a thirtieth too high, never too low, and the maximum exactly", () => {
+  it("tells quantiles at most a thirtieth too high, never too low, and the maximum exactly", async () => {
     const lags = fc.array(fc.oneof(fc.nat(100), fc.nat(5_000), fc.nat(100_000_000)), { minLength: 1 });
-    fc.assert(
+    await fc.assert(
       fc.property(lags, (all) => {
         const tracker = new LagTracker();
         for (const lagMs of all) tracker.add("eu", lagged(lagMs), WALL_MS);

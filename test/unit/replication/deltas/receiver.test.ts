@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { type Actor, actorOf, VersionVector } from "../../../../src/causality/index.js";
 import { type Delta, encodeRowKey } from "../../../../src/codec/index.js";
@@ -76,8 +76,8 @@ function makeLearning() {
 }
 
 describe("deltas of another node", () => {
-  it("are applied in the order of their counters, whatever order and however often they come in", () => {
-    fc.assert(
+  it("are applied in the order of their counters, whatever order and however often they come in", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.integer({ min: 1, max: 12 }), { maxLength: 40 }), (order) => {
         const { receiver, held } = makeReceiver();
         const come = new Set<number>();

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { actorOf, VersionVector } from "../../../../src/causality/index.js";
 import { AgedClock } from "../../../../src/replication/hints/aged-clock.js";
@@ -14,8 +14,8 @@ const anySteps = fc.array(
 );
 
 describe("an aged clock", () => {
-  it("covers nothing that was not held for so long, and with time everything that was", () => {
-    fc.assert(
+  it("covers nothing that was not held for so long, and with time everything that was", async () => {
+    await fc.assert(
       fc.property(anySteps, (steps) => {
         const aged = new AgedClock(AGE_MS);
         const clock = new VersionVector();

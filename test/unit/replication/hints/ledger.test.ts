@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { actorOf, VersionVector } from "../../../../src/causality/index.js";
 import { HintLedger } from "../../../../src/replication/hints/ledger.js";
@@ -63,8 +63,8 @@ function dotsOf(partition: number, clock: VersionVector): string[] {
 }
 
 describe("a ledger of hints", () => {
-  it("accounts for each dot once, whatever comes in whatever order", () => {
-    fc.assert(
+  it("accounts for each dot once, whatever comes in whatever order", async () => {
+    await fc.assert(
       fc.property(fc.array(anyStep, { maxLength: 30 }), (steps) => {
         const [ledger, naive] = [new HintLedger(), new NaiveLedger()];
         for (const step of steps) {

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { actorOf, VersionVector } from "../../../../src/causality/index.js";
 import { RecordDamagedError } from "../../../../src/codec/index.js";
@@ -28,8 +28,8 @@ const anyRecord = fc.record({
 });
 
 describe("the record of a peer", () => {
-  it("comes back as it was", () => {
-    fc.assert(
+  it("comes back as it was", async () => {
+    await fc.assert(
       fc.property(anyRecord, (record) => {
         const read = openPeer(3, sealPeer(3, record));
         expect(read.absence).toEqual(record.absence);

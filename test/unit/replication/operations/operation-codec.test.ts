@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { actorOf, VersionVector } from "../../../../src/causality/index.js";
 import { CodecError } from "../../../../src/codec/index.js";
@@ -159,8 +159,8 @@ function decodeOrRefuse(decode: (bytes: Buffer) => unknown, bytes: Buffer): void
 }
 
 describe("forwarded operations", () => {
-  it("come back from their bytes as they were", () => {
-    fc.assert(
+  it("come back from their bytes as they were", async () => {
+    await fc.assert(
       fc.property(anyForwarded, (forwarded) => {
         expect(decodeOperation(encodeOperation(forwarded))).toEqual(forwarded);
       }),
@@ -184,8 +184,8 @@ describe("forwarded operations", () => {
     expect([timeout(0.2), timeout(1), timeout(1.2), timeout(-3)]).toEqual([1, 1, 2, 1]);
   });
 
-  it("are refused when cut short, when longer, and when hostile", () => {
-    fc.assert(
+  it("are refused when cut short, when longer, and when hostile", async () => {
+    await fc.assert(
       fc.property(anyForwarded, fc.nat(), anyBytes, (forwarded, cut, extra) => {
         const bytes = encodeOperation(forwarded);
         expect(() => decodeOperation(bytes.subarray(0, cut % bytes.length))).toThrow(CodecError);
@@ -193,13 +193,15 @@ describe("forwarded operations", () => {
           expect(() => decodeOperation(Buffer.concat([bytes, extra]))).toThrow(CodecError);
       }),
     );
-    fc.assert(fc.property(fc.uint8Array(), (bytes) => decodeOrRefuse(decodeOperation, Buffer.from(bytes))));
+    await fc.assert(
+      fc.property(fc.uint8Array(), (bytes) => decodeOrRefuse(decodeOperation, Buffer.from(bytes))),
+    );
   });
 });
 
 describe("outcomes", () => {
-  it("come back from their bytes as they were", () => {
-    fc.assert(
+  it("come back from their bytes as they were", async () => {
+    await fc.assert(
       fc.property(anyOutcome, (outcome) => {
         expect(decodeOutcome(encodeOutcome(outcome))).toEqual(outcome);
       }),
@@ -212,17 +214,19 @@ describe("outcomes", () => {
     expect(decodeOutcome(encodeOutcome(outcome))).toEqual(outcome);
   });
 
-  it("are refused when cut short, when longer, and when hostile", () => {
-    fc.assert(
+  it("are refused when cut short, when longer, and when hostile", async () => {
+    await fc.assert(
       fc.property(anyOutcome, fc.nat(), (outcome, cut) => {
         const bytes = encodeOutcome(outcome);
         expect(() => decodeOutcome(bytes.subarray(0, cut % bytes.length))).toThrow(CodecError);
         expect(() => decodeOutcome(Buffer.concat([bytes, Buffer.alloc(1)]))).toThrow(CodecError);
       }),
     );
-    fc.assert(fc.property(fc.uint8Array(), (bytes) => decodeOrRefuse(decodeOutcome, Buffer.from(bytes))));
+    await fc.assert(
+      fc.property(fc.uint8Array(), (bytes) => decodeOrRefuse(decodeOutcome, Buffer.from(bytes))),
+    );
     for (const kind of [0, 1, 2, 3, 4, 5])
-      fc.assert(
+      await fc.assert(
         fc.property(fc.uint8Array(), (bytes) => decodeOrRefuse(decodeOutcome, Buffer.from([kind, ...bytes]))),
       );
   });

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { CONSISTENCY_LEVELS, type Consistency } from "../../../../src/replication/operations/consistency.js";
 import {
@@ -65,8 +65,8 @@ function meets({ set, consistency }: Example, answers: ReadonlySet<number>): boo
 }
 
 describe("a quorum", () => {
-  it("is met exactly when enough of every part have answered, in whatever order and however often", () => {
-    fc.assert(
+  it("is met exactly when enough of every part have answered, in whatever order and however often", async () => {
+    await fc.assert(
       fc.property(anyCase, (example) => {
         const { set, consistency, answering } = example;
         if (meets(example, new Set()) === "impossible") {
@@ -86,8 +86,8 @@ describe("a quorum", () => {
     );
   });
 
-  it("is refused with numbers that could not be met, and only then", () => {
-    fc.assert(
+  it("is refused with numbers that could not be met, and only then", async () => {
+    await fc.assert(
       fc.property(anyCase, (example) => {
         const alive = new Set(example.answering);
         const canMeet = meets(example, alive);
@@ -99,8 +99,8 @@ describe("a quorum", () => {
     );
   });
 
-  it("asks, where it can be met, replicas that would meet it, the preferred ones, and no more than it needs", () => {
-    fc.assert(
+  it("asks, where it can be met, replicas that would meet it, the preferred ones, and no more than it needs", async () => {
+    await fc.assert(
       fc.property(anyCase, (example) => {
         const alive = new Set(example.answering);
         const canMeet = meets(example, alive);

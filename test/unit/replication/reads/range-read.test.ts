@@ -72,7 +72,7 @@ describe("a page of large rows", () => {
     const keys = ["a", "b", "c", "d", "e"];
     for (const key of keys) lab.execute(1, putOf(key, "x".repeat(150_000)), QUORUM);
     const found: RowKey[][] = [];
-    for (let range: RowKeyRange | undefined = bucket(false); range !== undefined; ) {
+    for (let range: RowKeyRange | undefined = bucket(false); range !== undefined;) {
       const { rows, upTo } = read(lab, range, 100);
       found.push(rows.map((row) => row.rowKey));
       range = upTo === undefined ? undefined : afterRowKey(range, upTo);

@@ -1,5 +1,5 @@
 /** The merge of a scan against a naive one, over pages of any size, forwards and backwards. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
   afterKey,
@@ -97,8 +97,8 @@ const anyPartitions = fc
   );
 
 describe("a scan", () => {
-  it("returns every row that shows something once, in order, whatever the sizes of pages, and however often it drops what it has read ahead", () => {
-    fc.assert(
+  it("returns every row that shows something once, in order, whatever the sizes of pages, and however often it drops what it has read ahead", async () => {
+    await fc.assert(
       fc.property(
         anyPartitions,
         fc.integer({ min: 1, max: 50 }),
@@ -121,12 +121,12 @@ describe("a scan", () => {
     );
   });
 
-  it("of sets returns every key that has a member once, in order", () => {
+  it("of sets returns every key that has a member once, in order", async () => {
     const anySets = fc.uniqueArray(
       fc.tuple(fc.string({ minLength: 1, maxLength: 2, unit: "binary-ascii" }), fc.nat({ max: 60 })),
       { maxLength: 12, selector: ([key]) => key },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(
         anySets,
         fc.func(fc.boolean()),
@@ -176,7 +176,7 @@ describe("a scan", () => {
       done(partitions.read(partition, range, limit)),
     );
     const found: RowKey[] = [];
-    for (let isEnd = false; !isEnd; ) {
+    for (let isEnd = false; !isEnd;) {
       scan.next(found.length === 0 ? 1 : 100, (result) => {
         if ("kind" in result) throw new Error(result.message);
         found.push(...result.rows.map(({ rowKey: key }) => key));
@@ -262,8 +262,8 @@ describe("the range of a bucket", () => {
     .array(fc.constantFrom(0x00, 0x01, 0xff, 0x61), { maxLength: 3 })
     .map((bytes) => Buffer.from(bytes));
 
-  it("has exactly the keys with the prefix, from the start to before the end", () => {
-    fc.assert(
+  it("has exactly the keys with the prefix, from the start to before the end", async () => {
+    await fc.assert(
       fc.property(
         fc.oneof(
           anyKey,
@@ -492,7 +492,7 @@ it("keeps few large rows in memory where they follow many small ones", () => {
     done({ ...first, upTo: rowKey(`a${partition}`) });
   });
   let taken = 0;
-  for (let isEnd = false; !isEnd; ) {
+  for (let isEnd = false; !isEnd;) {
     const page = pageOf(scan, 1_000);
     taken += page.rows.length;
     isEnd = page.isEnd;

@@ -1,5 +1,5 @@
 /** Writes of several keys as one: all of them or none, here and at every replica that gets them live, and once. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { encodeRowKey, type RowKey } from "../../../../src/codec/index.js";
 import { DataType, readingOf } from "../../../../src/crdt/index.js";
@@ -222,8 +222,8 @@ describe("an atomic batch", () => {
     expect([1, 2, 3].map((member) => seen(lab, member))).toEqual([4, 4, 4]);
   });
 
-  it("shows whole at every replica and every moment, whatever is lost and in whatever order the rest comes", () => {
-    fc.assert(
+  it("shows whole at every replica and every moment, whatever is lost and in whatever order the rest comes", async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.nat({ max: 9 }), { maxLength: 40 }),
         fc.integer({ min: 1, max: 3 }),

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { encodeRowKey } from "../../../../src/codec/index.js";
 import { DataType } from "../../../../src/crdt/index.js";
@@ -146,9 +146,9 @@ describe("a retry with the request id of a write", () => {
     expect([minted(lab), applied(lab)]).toEqual([1, 1]);
   });
 
-  it("is applied once when one comes to each node, in whichever order their questions arrive", () => {
+  it("is applied once when one comes to each node, in whichever order their questions arrive", async () => {
     const pauses = fc.tuple(fc.nat(12), fc.nat(12), fc.nat(12));
-    fc.assert(
+    await fc.assert(
       fc.property(pauses, fc.boolean(), (pausesMs, isFar) => {
         const lab = new Lab(isFar ? { ap: 1, eu: 1, us: 1 } : { eu: 3 });
         const outcomes = pausesMs.map((pauseMs, index) => {
@@ -241,8 +241,8 @@ describe("whatever is lost, late or asked twice", () => {
     { minLength: 1, maxLength: 6 },
   );
 
-  it("a request id is applied at most once, and once when any attempt said that it was", () => {
-    fc.assert(
+  it("a request id is applied at most once, and once when any attempt said that it was", async () => {
+    await fc.assert(
       fc.property(attempts, fc.boolean(), (plan, isFirstLost) => {
         const lab = new Lab({ eu: 3 });
         const outcomes = plan.map(({ node, pauseMs, deadNode, lossEvery, holds }, index) => {

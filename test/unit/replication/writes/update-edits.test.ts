@@ -1,5 +1,5 @@
 /** Many changes in one update come to the same as one after the other, and as a client would think who has no replicas. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { actorOf, hlcAt, VersionVector } from "../../../../src/causality/index.js";
 import { leafOf } from "../../../../src/codec/index.js";
@@ -133,8 +133,8 @@ function think(leaves: Map<string, Value>, { path, action }: Change): void {
 }
 
 describe("the changes of an update", () => {
-  it("come to what one after the other comes to, before and after restarts", () => {
-    fc.assert(
+  it("come to what one after the other comes to, before and after restarts", async () => {
+    await fc.assert(
       fc.property(fc.array(anyChanges, { maxLength: 4 }), fc.boolean(), (updates, restarts) => {
         const together = new OneNode();
         const apart = new OneNode();

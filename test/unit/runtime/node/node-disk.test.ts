@@ -5,7 +5,7 @@ import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Level } from "level";
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import type { Store } from "../../../../src/runtime/index.js";
@@ -350,7 +350,7 @@ describe("the mark file", () => {
   test("loses no flushed mark when a power cut tears every write after it", async () => {
     const counts = fc.array(fc.integer({ min: 0, max: 7 }), { minLength: 1, maxLength: 4 });
     await fc.assert(
-      fc.asyncProperty(counts, async (writesBetweenSyncs) => {
+      fc.property(counts, async (writesBetweenSyncs) => {
         let sequence = 0;
         let flushed: Buffer = Buffer.alloc(0);
         let onDisk = Buffer.alloc(0);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { beforeEach, describe, expect, test } from "vitest";
 import { SimulatedWorld } from "../../../../src/runtime/simulated/index.js";
 import { address, Listener } from "./listener.js";
@@ -331,8 +331,8 @@ test("one seed makes one history, and another seed another", () => {
   expect(history(6)).not.toEqual(first);
 });
 
-test("whatever happens to the network, frames arrive once and in order, and a link comes up in the end", () => {
-  fc.assert(
+test("whatever happens to the network, frames arrive once and in order, and a link comes up in the end", async () => {
+  await fc.assert(
     fc.property(fc.nat(), fc.array(fc.nat(7), { maxLength: 60 }), (seed, faults) => {
       begin(seed);
       const random = world.random.split("workload");

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { SimulatedWorld, SimulationError } from "../../../../src/runtime/simulated/index.js";
 
@@ -22,9 +22,9 @@ describe("virtual time", () => {
     expect(ran).toEqual(["first@1", "second@1", "third@1", "fourth@1", "late@5"]);
   });
 
-  test("runs a task of `soon` where it would run one without a delay", () => {
+  test("runs a task of `soon` where it would run one without a delay", async () => {
     const anyStep = fc.record({ delayMs: fc.nat(2), isSoon: fc.boolean(), more: fc.nat(2) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(anyStep, { maxLength: 40 }), (steps) => {
         const orderOf = (usesSoon: boolean): string[] => {
           const time = newTime();
@@ -129,9 +129,9 @@ describe("virtual time", () => {
     expect(() => time.run()).toThrowError(/cannot run the simulation/);
   });
 
-  test("keeps order whatever is scheduled and cancelled", () => {
+  test("keeps order whatever is scheduled and cancelled", async () => {
     const step = fc.record({ delayMs: fc.integer({ min: 0, max: 20 }), cancels: fc.option(fc.nat(50)) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const time = newTime();
         const ran: number[] = [];

@@ -1,4 +1,4 @@
-import { Histogram, Registry } from "prom-client";
+import { Histogram, Registry } from "@prometheus-io/client";
 import { expect, it } from "vitest";
 import { RequestDurations } from "../../../../src/server/admin/request-durations.js";
 

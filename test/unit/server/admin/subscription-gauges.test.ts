@@ -1,5 +1,5 @@
 /** What `/metrics` tells of subscriptions if their rows cannot all be read. */
-import { Registry } from "prom-client";
+import { Registry } from "@prometheus-io/client";
 import { expect, it } from "vitest";
 import {
   deletionKey,

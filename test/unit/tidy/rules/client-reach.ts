@@ -17,7 +17,7 @@ const SERVER_PACKAGES = [
   "grpc-health-check",
   "level",
   "pino",
-  "prom-client",
+  "@prometheus-io/client",
   "yaml",
 ];
 

@@ -62,6 +62,13 @@ const BANNED_WORDS: readonly BannedWord[] = [
     message: "say after a colon why the linter is wrong here",
   },
   {
+    rule: "unawaited-property",
+    pattern: /(?<!(?:await|return|=>)\s+)\bfc\.assert\(/g,
+    where: "code",
+    applies: isOurs,
+    message: "await it, or the test passes whatever the property finds",
+  },
+  {
     rule: "machine-path",
     pattern: /(?<![\w.)}*])\/(?:home|root|Users)\/\w/g,
     where: "text",

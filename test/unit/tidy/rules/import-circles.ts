@@ -55,7 +55,7 @@ function takeCircle(graph: Map<string, Imports>): { files: string[]; line: numbe
 
 /** They are in no circle; nor is, without them, a file that imports nothing else. */
 function dropFilesWithoutImports(graph: Map<string, Imports>): void {
-  for (let sizeBefore = -1; sizeBefore !== graph.size; ) {
+  for (let sizeBefore = -1; sizeBefore !== graph.size;) {
     sizeBefore = graph.size;
     for (const [path, imports] of graph) {
       for (const target of imports.keys()) if (!graph.has(target)) imports.delete(target);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { INCARNATION_MAX } from "../../../../../src/causality/index.js";
 import { decodeHello, encodeHello } from "../../../../../src/runtime/node/grpc/grpc-hello.js";
@@ -10,7 +10,7 @@ const uint32 = fc.integer({ min: 0, max: 2 ** 32 - 1 });
 const id = fc.string({ unit: "grapheme", minLength: 1, maxLength: 60 });
 
 describe("a Hello", () => {
-  it("comes out as it went in", () => {
+  it("comes out as it went in", async () => {
     const hello = fc.record({
       clusterId: id,
       nodeId: id,
@@ -26,7 +26,7 @@ describe("a Hello", () => {
         { nil: undefined },
       ),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(hello, (sent) => {
         const bytes = peerService.Exchange.requestSerialize({ hello: encodeHello(sent) });
         const { hello: received } = peerService.Exchange.requestDeserialize(bytes);

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { Level } from "level";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import type { LevelDatabase } from "../../../../../src/runtime/node/index.js";
 import { LevelStore, NodeDisk } from "../../../../../src/runtime/node/index.js";
 import { SILENT } from "../../../server/server-fixture.js";
 
@@ -27,7 +28,7 @@ afterEach(async () => {
 });
 
 async function openStore(): Promise<LevelStore> {
-  const store = await promisify(LevelStore.open)(database);
+  const store = await promisify(LevelStore.open)(database as LevelDatabase);
   if (store === undefined) throw new Error("the store did not open");
   return store;
 }

@@ -11,7 +11,11 @@ import {
   type CompactionLimits,
   RangeCompactor,
 } from "../../../../../src/runtime/node/level/level-compactor.js";
-import { approximateSize, compactRange } from "../../../../../src/runtime/node/level/level-database.js";
+import {
+  approximateSize,
+  compactRange,
+  type LevelDatabase,
+} from "../../../../../src/runtime/node/level/level-database.js";
 
 const MEBIBYTE = 1024 * 1024;
 const VALUE_BYTES = 16 * 1024;
@@ -58,7 +62,7 @@ async function open(sizes: Record<string, number>, limits: Partial<CompactionLim
   const all = { gatherMs: 1, partBytes: 64 * MEBIBYTE, worthBytes: MEBIBYTE, ...limits };
   store = await new Promise((resolve, reject) =>
     LevelStore.open(
-      database,
+      database as LevelDatabase,
       (error, opened) => (opened === undefined ? reject(error) : resolve(opened)),
       { compacted, hasRoom, isFree, flushLogs },
       all,
@@ -198,7 +202,11 @@ it("frees a cleared range before it goes on with all the rest", async () => {
 /** A compactor of all keys by itself, whose rounds can be awaited. */
 function compactorOfAll(limits: CompactionLimits) {
   let ended = (): void => undefined;
-  const compactor = new RangeCompactor(database, { mayBegin: hasRoom, done: () => ended() }, limits);
+  const compactor = new RangeCompactor(
+    database as LevelDatabase,
+    { mayBegin: hasRoom, done: () => ended() },
+    limits,
+  );
   onTestFinished(() => compactor.stop());
   const round = (removedBytes: number): Promise<void> =>
     new Promise((resolve) => {

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { Level } from "level";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { LevelStore } from "../../../../../src/runtime/node/index.js";
+import { type LevelDatabase, LevelStore } from "../../../../../src/runtime/node/index.js";
 
 const EVERYTHING = { from: Buffer.from("a"), to: Buffer.from("z") };
 
@@ -23,7 +23,7 @@ beforeEach(async () => {
     await database.open();
   }
   await database.close();
-  const opened = await promisify(LevelStore.open)(database);
+  const opened = await promisify(LevelStore.open)(database as LevelDatabase);
   if (opened === undefined) throw new Error("the store did not open");
   store = opened;
   const [first = ""] = (await readdir(folder)).filter((name) => name.endsWith(".ldb")).sort();

@@ -1,7 +1,7 @@
 import { cp, mkdir, mkdtemp, readdir, readFile, rm, truncate, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Level } from "level";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import type { Store } from "../../../../../src/runtime/index.js";
@@ -188,7 +188,7 @@ describe("a store whose log is replayed", () => {
   test("was repaired whenever LevelDB says that it dropped something, or anything but its end is missing", async () => {
     const bits = fc.integer({ min: 0, max: log.length * 8 - 1 });
     await fc.assert(
-      fc.asyncProperty(bits, async (bit) => {
+      fc.property(bits, async (bit) => {
         await copy();
         await writeLog(withFlippedBit(bit));
         const said = await whatLevelDbSays();

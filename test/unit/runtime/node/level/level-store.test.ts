@@ -24,7 +24,7 @@ describeStore("LevelStore over memory-level", async () => {
 describeStore("LevelStore over level", async () => {
   const folder = await mkdtemp(join(tmpdir(), "atoll-level-store-"));
   return {
-    open: (done) => LevelStore.open(new Level<Buffer, Buffer>(folder, ENCODINGS), done),
+    open: (done) => LevelStore.open(new Level<Buffer, Buffer>(folder, ENCODINGS) as LevelDatabase, done),
     drive: () => undefined,
     dispose: () => rm(folder, { recursive: true }),
   };

@@ -1,7 +1,7 @@
 import { cp, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Level } from "level";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { isTableIntact } from "../../../../../src/runtime/node/level/level-table.js";
@@ -81,7 +81,7 @@ describe("a table", () => {
   test("is damaged whichever bit before its footer has flipped", async () => {
     const bits = fc.integer({ min: 0, max: (table.length - FOOTER_BYTES) * 8 - 1 });
     await fc.assert(
-      fc.asyncProperty(bits, async (bit) => !(await isIntact(withFlippedBit(bit)))),
+      fc.property(bits, async (bit) => !(await isIntact(withFlippedBit(bit)))),
       { numRuns: 200 },
     );
   });
