@@ -3,7 +3,7 @@
  * the load tool of each build measures them in turns.
  */
 import { execFile } from "node:child_process";
-import { mkdtemp, rm, symlink } from "node:fs/promises";
+import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -105,12 +105,12 @@ class Build {
   }
 }
 
-/** Builds another commit in a folder of its own, with the packages of this checkout. */
+/** Builds another commit in a folder of its own, with the packages that it names. It may not compile with later ones. */
 async function buildOf(commit: string, root: string, signal: AbortSignal): Promise<void> {
   const here = packageRoot();
   await run("git", ["clone", "--quiet", "--no-checkout", here, root], { signal });
   await run("git", ["-C", root, "checkout", "--quiet", commit], { signal });
-  await symlink(join(here, "node_modules"), join(root, "node_modules"));
+  await run("npm", ["ci", "--silent", "--ignore-scripts", "--include=dev"], { cwd: root, signal });
   // Each side has to be built as it is shipped: later commits also join the compiled files.
   await run("npm", ["run", "--silent", "build"], { cwd: root, signal });
 }
