@@ -103,6 +103,8 @@ async function tryAll(
     process.stderr.write("running tests and seeds without a mistake, which takes some minutes\n");
     await trials.survey().catch(unlessInterrupted(signal));
     for (const mistake of mistakes) {
+      // After an interrupted survey, no test is known to meet a mistake, and each would pass for a survivor.
+      if (signal.aborted) break;
       progress.update(verdicts.length, verdicts.length / mistakes.length);
       const verdict = await trials.verdictOn(mistake).catch(unlessInterrupted(signal));
       if (verdict === undefined) break;
