@@ -65,7 +65,7 @@ function merged(parts: readonly Part[]): Iterable<QuarantinedWrite> {
     const other = kept.get(id);
     if (other === undefined || isLater(write, other)) kept.set(id, write);
   }
-  return [...Map.groupBy([...kept.values()], rowOf).values()].flat();
+  return [...Map.groupBy(kept.values(), rowOf).values()].flat();
 }
 
 /**
