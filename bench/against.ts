@@ -105,7 +105,7 @@ class Build {
   }
 }
 
-/** Builds another commit in a folder of its own, with the packages that it names. It may not compile with later ones. */
+/** Builds another commit in a folder of its own, from its own lockfile: it may not compile with our packages. */
 async function buildOf(commit: string, root: string, signal: AbortSignal): Promise<void> {
   const here = packageRoot();
   await run("git", ["clone", "--quiet", "--no-checkout", here, root], { signal });

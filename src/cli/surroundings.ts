@@ -8,8 +8,8 @@ import { type CommandFailure, failed } from "./failure.js";
 const NODE_MAJOR_MIN = 26;
 
 /**
- * Throws `CommandFailure` on an older Node.js. npm only warns of one, and a node would fail at the first function that it lacks. This
- * file and those that are loaded before it must therefore run on older versions, too.
+ * Throws `CommandFailure` on an older Node.js. npm only warns of that, and a command would fail later, at the first missing function.
+ * All code that is loaded before this check must run on older versions, too.
  */
 export function checkNodeVersion(): void {
   const { node } = process.versions;

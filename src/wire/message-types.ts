@@ -44,7 +44,7 @@ export class MessageTypes {
     if (this.#root === undefined) {
       this.#root = new protobuf.Root();
       this.#root.addJSON(this.#descriptor.nested ?? {});
-      admitAnyText(this.#root);
+      skipUtf8Validation(this.#root);
       this.#root.resolveAll();
     }
     return this.#root.lookupType(name);
@@ -52,12 +52,12 @@ export class MessageTypes {
 }
 
 /**
- * protobufjs would refuse a whole message for a text that is not UTF-8, although it writes half a surrogate pair as one. The caller would get
- * `INTERNAL` in the place of an answer. Such bytes become U+FFFD instead, and whoever checks the request can name the field.
+ * Decodes invalid UTF-8 as U+FFFD, so that the check of a request can name the field. By default, protobufjs refuses the whole message, and
+ * the caller gets `INTERNAL`. Our own messages can hold such bytes, too: protobufjs writes them for a lone surrogate.
  */
-function admitAnyText(namespace: NamespaceBase): void {
+function skipUtf8Validation(namespace: NamespaceBase): void {
   for (const nested of namespace.nestedArray) {
     if (nested instanceof protobuf.Type) nested.setOption("features", { utf8_validation: "NONE" });
-    if (nested instanceof protobuf.Namespace) admitAnyText(nested);
+    if (nested instanceof protobuf.Namespace) skipUtf8Validation(nested);
   }
 }

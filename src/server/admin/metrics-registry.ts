@@ -384,8 +384,8 @@ interface CountedMetric {
 }
 
 /**
- * Has the library print values that were counted elsewhere, in their order. It only calls `get` for that. Its aggregation would take them,
- * too, but it parts the buckets of a histogram from their sum and count, which scrapers expect together.
+ * Wraps values that were counted outside the library. A registry needs only `name` and `get` to print them, and keeps their order.
+ * `AggregatorRegistry` would separate the buckets of a histogram from their sum and count, which scrapers expect together.
  */
 function registryOf(metric: CountedMetric): Registry {
   const registry = new Registry();

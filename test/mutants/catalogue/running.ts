@@ -294,7 +294,7 @@ export const RUNNING: readonly Mutant[] = [
     name: "message-refused-for-one-text",
     rule: "calls",
     why: "the texts of a message are UTF-8",
-    edits: [{ file: "src/wire/message-types.ts", find: "admitAnyText(this.#root);", replace: "" }],
+    edits: [{ file: "src/wire/message-types.ts", find: "skipUtf8Validation(this.#root);", replace: "" }],
   },
   {
     name: "histogram-in-pieces",
