@@ -9,6 +9,14 @@
  * makes all later ones in the old generation.
  */
 
+/**
+ * Copies the object of a literal that an operation keeps while it is in flight. V8 always makes such a copy in the young generation, and
+ * the object of the literal never survives. A node turns that habit of V8 off, but the SDK must not set flags in a program's process.
+ */
+export function young<T extends object>(literal: T): T {
+  return { ...literal };
+}
+
 /** The place of an item in a `LinkedList`. */
 export class Link<T> {
   readonly item: T;

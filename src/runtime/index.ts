@@ -11,7 +11,7 @@ import type { Transport } from "./transport.js";
 
 export type { Clock } from "./clock.js";
 export type { MarkFile } from "./disk.js";
-export { LinkedList, NumberMap } from "./in-flight.js";
+export { LinkedList, NumberMap, young } from "./in-flight.js";
 export { type DrawnKnobs, KNOBS, type Knob, knob, withKnobs } from "./knobs.js";
 export type { Log } from "./log.js";
 export { SharedTimer, type Waiting } from "./shared-timer.js";

@@ -2,6 +2,7 @@
  * The calls on single keys of one bucket: checks arguments and options, builds the request, and hands it to the
  * dispatcher.
  */
+import { young } from "../../runtime/index.js";
 import type { kv } from "../../wire/index.js";
 import { type CallTerms, readOptions, writeOptions } from "../connection/call-terms.js";
 import type { AttemptCall, AttemptCallback, AttemptOptions, NodeCalls } from "../connection/node-calls.js";
@@ -26,7 +27,7 @@ import {
   type UpdateOptions,
   type WriteOptions,
 } from "../options/settings.js";
-import type { ReplyWithHeader } from "../routing/dispatched-call.js";
+import type { Dispatch, ReplyWithHeader } from "../routing/dispatched-call.js";
 import type { Dispatcher } from "../routing/dispatcher.js";
 import { type AddressedKey, checkBucket, type Key, type KeyType, keptKey, keyBytes } from "../values/key.js";
 import { derivedRequestId, newRequestId } from "../values/request-id.js";
@@ -80,14 +81,16 @@ export class BucketCalls {
   }
 
   read(address: AddressedKey, terms: CallTerms, part: Part = {}): Promise<kv.GetResponse__Output> {
-    const request: kv.GetRequest = { ...part, address, options: readOptions(terms) };
-    return this.dispatcher.dispatch({
-      partition: this.dispatcher.partitionOf(this.bucket, address.key),
-      terms,
-      isWrite: false,
-      kind: part.pageToken === undefined ? "get" : undefined,
-      send: (stub, _isRetry, callOptions, done) => stub.get(request, callOptions, done),
-    });
+    const request: kv.GetRequest = { ...part, address, options: young(readOptions(terms)) };
+    return this.dispatcher.dispatch(
+      young<Dispatch<kv.GetResponse__Output>>({
+        partition: this.dispatcher.partitionOf(this.bucket, address.key),
+        terms,
+        isWrite: false,
+        kind: part.pageToken === undefined ? "get" : undefined,
+        send: (stub, _isRetry, callOptions, done) => stub.get(request, callOptions, done),
+      }),
+    );
   }
 
   /**
@@ -236,7 +239,7 @@ export class BucketCalls {
   }
 
   address(key: Buffer): AddressedKey {
-    return { type: this.type, bucket: this.bucket, key };
+    return young({ type: this.type, bucket: this.bucket, key });
   }
 
   /** What every write request has. */
@@ -257,14 +260,16 @@ export class BucketCalls {
     send: SendWrite<Reply>,
   ): Promise<Reply> {
     const { address, partition, requestId, terms } = this.#writeOf(key, options);
-    return this.dispatcher.dispatch<Reply>({
-      partition,
-      terms,
-      isWrite: true,
-      kind: "write",
-      send: (node, isRetry, callOptions, done) =>
-        send(node, { address, options: writeOptions(terms, requestId, isRetry) }, callOptions, done),
-    });
+    return this.dispatcher.dispatch(
+      young<Dispatch<Reply>>({
+        partition,
+        terms,
+        isWrite: true,
+        kind: "write",
+        send: (node, isRetry, callOptions, done) =>
+          send(node, { address, options: writeOptions(terms, requestId, isRetry) }, callOptions, done),
+      }),
+    );
   }
 }
 

@@ -1,5 +1,6 @@
 /** Decides for each request to a node whether the pipeline carries it or a gRPC call of its own. */
 import { setImmediate } from "node:timers";
+import { young } from "../../runtime/index.js";
 import { kvService } from "../../wire/index.js";
 import { type KvStub, SMALL_REQUEST_BYTES_MAX } from "../channels/channel.js";
 import type { Authorization } from "../options/sign-in.js";
@@ -104,7 +105,7 @@ export class PipelinedCalls implements NodeCalls {
     beside: NodeCall<Request, Reply>,
   ): NodeCall<Request, Reply> {
     return (request, options, done) => {
-      const call = { method: name, body: requestSerialize(request) };
+      const call = young({ method: name, body: requestSerialize(request) });
       const { deadlineMs } = options;
       const operation = new CallOperation(call, responseDeserialize, request, beside, deadlineMs, done);
       return this.#route(operation, beside, request, options, done);

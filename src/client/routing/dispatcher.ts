@@ -2,6 +2,7 @@
  * Routes every call of a client: finds the replicas of the key, runs the call with failover, and records outages and
  * newer layouts that the replies reveal.
  */
+import { young } from "../../runtime/index.js";
 import { type kv, presentTrace } from "../../wire/index.js";
 import type { CallTerms } from "../connection/call-terms.js";
 import { AtollError } from "../errors/atoll-error.js";
@@ -98,7 +99,7 @@ export class Dispatcher {
   terms(options: UpdateOptions, session: SessionState | undefined): CallTerms {
     const consistency = options.consistency ?? this.#defaults.consistency;
     const timeoutMs = checkTimeoutMs(options.timeoutMs ?? this.#defaults.timeoutMs);
-    return {
+    return young<CallTerms>({
       clusterId: this.#view.clusterId,
       consistency: wireConsistency(consistency),
       level: options.sloppy === true ? `${consistency ?? ""} sloppy` : (consistency ?? ""),
@@ -111,7 +112,7 @@ export class Dispatcher {
       signal: options.signal,
       session: session?.begin(),
       traced: presentTrace(),
-    };
+    });
   }
 
   partitionOf(bucket: string, key: Uint8Array): number {
@@ -155,7 +156,7 @@ export class Dispatcher {
   }
 
   dispatch<Reply extends ReplyWithHeader>(dispatch: Dispatch<Reply>): Promise<Reply> {
-    return new Promise<Reply>((resolve, reject) => this.begin<Reply>(dispatch, { resolve, reject }));
+    return new Promise<Reply>((resolve, reject) => this.begin<Reply>(dispatch, young({ resolve, reject })));
   }
 
   /** Like `dispatch`, for a caller that has a promise already. */

@@ -4,6 +4,7 @@ import { Buffer } from "node:buffer";
 import { types } from "node:util";
 import { Packr } from "msgpackr";
 import { msgpackFault } from "../../codec/index.js";
+import { young } from "../../runtime/index.js";
 import { AtollError } from "../errors/atoll-error.js";
 import { type KeyLocation, locationMetadata, locationText } from "./key.js";
 import { decodeText } from "./utf8.js";
@@ -125,7 +126,7 @@ export function encodeValue<T>(codec: Codec<T>, value: T, bucket: string): Encod
   try {
     const encoded = codec.encode(value);
     if (types.isUint8Array(encoded.data) && ENCODINGS.includes(encoded.encoding))
-      return codec.encode === encodeAuto ? encoded : copied(encoded);
+      return young(codec.encode === encodeAuto ? encoded : copied(encoded));
     throw new TypeError(`its codec must return { data: Uint8Array, encoding: ${ENCODINGS.join(" or ")} }`);
   } catch (cause) {
     throw AtollError.invalid(

@@ -1,3 +1,4 @@
+import { spawnSync } from "node:child_process";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type Link, LinkedList, NumberMap } from "../../../src/runtime/in-flight.js";
@@ -64,4 +65,24 @@ describe("a map by numbers", () => {
       }),
     );
   });
+});
+
+it("makes young copies of a literal that V8 would make in the old generation after a burst", () => {
+  const program = `const { young } = await import("${new URL("../../../src/runtime/in-flight.ts", import.meta.url)}");
+    for (const make of [(at) => ({ at }), (at) => young({ at })]) {
+      const burst = [];
+      for (let at = 0; at < 1_000_000; at++) burst.push(make(at));
+      console.log(%InYoungGeneration(burst.at(-1)) ? "young" : "old");
+    }`;
+  // Without other threads, V8 optimizes at the same moment in each run.
+  const words = [
+    "--allow-natives-syntax",
+    "--single-threaded",
+    "--max-semi-space-size=2",
+    "--input-type=module",
+    "--eval",
+    program,
+  ];
+  const { stderr, stdout } = spawnSync(process.execPath, words, { encoding: "utf8", env: {} });
+  expect(stdout, stderr).toBe("old\nyoung\n");
 });
