@@ -1,6 +1,6 @@
 /**
  * CRC-32C, the checksum of records. Most records are small, and for these a call of native code takes several times as
- * long as the checksum itself. So up to some hundred bytes it is computed here, four bytes at a time.
+ * long as the checksum itself. So up to some hundred bytes it is computed here, eight bytes at a time.
  */
 import crc32 from "@node-rs/crc32";
 
@@ -21,13 +21,11 @@ function addKey(before: number, key: string): number {
   let sum = before;
   let at = 0;
   for (; at + 4 <= key.length; at += 4)
-    sum = addWord(
-      sum,
-      key.charCodeAt(at) |
-        (key.charCodeAt(at + 1) << 8) |
-        (key.charCodeAt(at + 2) << 16) |
-        (key.charCodeAt(at + 3) << 24),
-    );
+    sum =
+      sumOf(sum ^ key.charCodeAt(at), 3) ^
+      sumOf((sum >>> 8) ^ key.charCodeAt(at + 1), 2) ^
+      sumOf((sum >>> 16) ^ key.charCodeAt(at + 2), 1) ^
+      sumOf((sum >>> 24) ^ key.charCodeAt(at + 3), 0);
   for (; at < key.length; at++) sum = addByte(sum, key.charCodeAt(at));
   return sum;
 }
@@ -35,44 +33,32 @@ function addKey(before: number, key: string): number {
 function addBytes(before: number, bytes: Buffer, end: number): number {
   let sum = before;
   let at = 0;
-  for (; at + 4 <= end; at += 4)
-    sum = addWord(
-      sum,
-      byteAt(bytes, at) |
-        (byteAt(bytes, at + 1) << 8) |
-        (byteAt(bytes, at + 2) << 16) |
-        (byteAt(bytes, at + 3) << 24),
-    );
-  for (; at < end; at++) sum = addByte(sum, byteAt(bytes, at));
+  for (; at + 8 <= end; at += 8)
+    sum =
+      sumOf(sum ^ (bytes[at] ?? 0), 7) ^
+      sumOf((sum >>> 8) ^ (bytes[at + 1] ?? 0), 6) ^
+      sumOf((sum >>> 16) ^ (bytes[at + 2] ?? 0), 5) ^
+      sumOf((sum >>> 24) ^ (bytes[at + 3] ?? 0), 4) ^
+      sumOf(bytes[at + 4] ?? 0, 3) ^
+      sumOf(bytes[at + 5] ?? 0, 2) ^
+      sumOf(bytes[at + 6] ?? 0, 1) ^
+      sumOf(bytes[at + 7] ?? 0, 0);
+  for (; at < end; at++) sum = addByte(sum, bytes[at] ?? 0);
   return sum;
 }
 
-/** The first byte of the word is its lowest. */
-function addWord(before: number, word: number): number {
-  const sum = before ^ word;
-  return (
-    entry(768 + (sum & 0xff)) ^
-    entry(512 + ((sum >>> 8) & 0xff)) ^
-    entry(256 + ((sum >>> 16) & 0xff)) ^
-    entry(sum >>> 24)
-  );
-}
-
 function addByte(before: number, byte: number): number {
-  return entry((before ^ byte) & 0xff) ^ (before >>> 8);
+  return sumOf(before ^ byte, 0) ^ (before >>> 8);
 }
 
-function entry(at: number): number {
-  return TABLE[at] ?? 0;
+/** The sum of the lowest byte of a number, with so many zeros after it. */
+function sumOf(byte: number, zeros: number): number {
+  return TABLE[256 * zeros + (byte & 0xff)] ?? 0;
 }
 
-function byteAt(bytes: Buffer, at: number): number {
-  return bytes[at] ?? 0;
-}
-
-/** Four tables behind each other: the sums of single bytes with none, one, two and three zeros after them. */
+/** Eight tables behind each other: the sums of single bytes with none to seven zeros after them. */
 function table(): Int32Array {
-  const sums = new Int32Array(4 * 256);
+  const sums = new Int32Array(8 * 256);
   for (let byte = 0; byte < 256; byte++) {
     let sum = byte;
     for (let bit = 0; bit < 8; bit++) sum = (sum & 1) === 0 ? sum >>> 1 : POLYNOMIAL ^ (sum >>> 1);
