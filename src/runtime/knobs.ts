@@ -78,10 +78,11 @@ export type Knob = (typeof KNOBS)[number];
 
 export type DrawnKnobs = Readonly<Partial<Record<Knob, number>>>;
 
-let drawn: DrawnKnobs = {};
+/** Undefined in production, where a search by name would cost every write. */
+let drawn: DrawnKnobs | undefined;
 
 export function knob(name: Knob, usual: number): number {
-  return drawn[name] ?? usual;
+  return drawn?.[name] ?? usual;
 }
 
 /** For the simulator alone. */

@@ -6,6 +6,8 @@
  */
 import type { StoredEntries } from "../codec/index.js";
 import type { Change, Changes } from "../runtime/index.js";
+import { hashOfKey } from "./key-hash.js";
+import { PlaceIndex } from "./place-index.js";
 import { isRow, isRowOf, partitionOfKey, rowRange, type StoreKey, type StoreKeyRange } from "./store-keys.js";
 
 interface Write extends Change {
@@ -16,6 +18,9 @@ interface Write extends Change {
   readonly place: number | undefined;
 }
 
+/** Up to so many writes are searched one by one. */
+const UNINDEXED_MAX = 8;
+
 export class Batch implements Changes {
   /** The tasks of `whenUnderWay`, `firstWhenDurable` and `whenDurable`. */
   readonly sending: (() => void)[] = [];
@@ -25,9 +30,19 @@ export class Batch implements Changes {
   bytes = 0;
   /** All writes but those of packed pages. */
   readonly writes: Write[] = [];
-  readonly #byKey = new Map<StoreKey, Write>();
+  /**
+   * The place of each write in that list. It is no `Map`, because V8 enters every string that a `Map` is asked for into its table of all
+   * strings, in the old generation.
+   */
+  #index: PlaceIndex | undefined;
+  readonly #seed: number;
   /** By partition. No row of such a partition is among the writes. Undefined until the first page comes. */
   #pages: Map<number, StoredEntries> | undefined;
+
+  /** @param seed see `hashOfKey` */
+  constructor(seed = 0) {
+    this.#seed = seed;
+  }
 
   get isEmpty(): boolean {
     return this.writes.length === 0 && this.#pages === undefined;
@@ -39,8 +54,14 @@ export class Batch implements Changes {
 
   writeOf(key: StoreKey): Write | undefined {
     if (this.#pages !== undefined && isRow(key)) this.#unpack(partitionOfKey(key));
-    // A map hashes the key even if it is empty, as it is on a node that only reads.
-    return this.writes.length === 0 ? undefined : this.#byKey.get(key);
+    const index = this.#index;
+    if (index === undefined) return this.writes.find((write) => write.key === key);
+    const hash = hashOfKey(key, this.#seed);
+    for (let slot = index.find(hash); slot >= 0; slot = index.find(hash, slot)) {
+      const write = this.writes[index.placeAt(slot)];
+      if (write?.key === key) return write;
+    }
+    return undefined;
   }
 
   /** The keys that the batch changes in a range, and maybe others. */
@@ -49,13 +70,14 @@ export class Batch implements Changes {
       const rows = rowRange(partition);
       if (from < rows.to && rows.from < to) this.#unpack(partition);
     }
-    return this.#byKey.keys();
+    return this.writes.map(({ key }) => key);
   }
 
   /** `writeOf` has found no write of the key. */
   add(write: Write): void {
-    this.#byKey.set(write.key, write);
+    this.#index?.add(hashOfKey(write.key, this.#seed), this.writes.length);
     this.writes.push(write);
+    if (this.writes.length > UNINDEXED_MAX) this.#index ??= this.#indexOfAll();
     this.bytes += write.key.length + sizeOf(write.before) + sizeOf(write.value);
   }
 
@@ -84,6 +106,12 @@ export class Batch implements Changes {
   forEach(take: (change: Change) => void): void {
     for (const write of this.writes) take(write);
     for (const rows of this.#pages?.values() ?? []) rows.eachAsBytes((key, value) => take({ key, value }));
+  }
+
+  #indexOfAll(): PlaceIndex {
+    const index = new PlaceIndex();
+    for (const [place, { key }] of this.writes.entries()) index.add(hashOfKey(key, this.#seed), place);
+    return index;
   }
 
   #unpack(partition: number): void {

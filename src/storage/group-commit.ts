@@ -25,7 +25,7 @@ interface GroupCommitSettings {
   readonly fsync: FsyncPolicy;
   readonly fsyncIntervalMs: number;
   readonly cacheBytes: number;
-  /** See `RowCache`. */
+  /** See `hashOfKey`. */
   readonly cacheSeed?: number;
 }
 
@@ -55,7 +55,7 @@ export class GroupCommit {
    * look into the store for a key that it does not have takes longer than most other steps of a write.
    */
   readonly #absent = new Set<StoreKey>();
-  #filling = new Batch();
+  #filling: Batch;
   #inFlight: Batch | undefined;
   /** What was on its way to the disk at the last probe. */
   #probed: Batch | undefined;
@@ -94,6 +94,7 @@ export class GroupCommit {
     this.#settings = settings;
     this.#hooks = hooks;
     this.#cache = new RowCache(settings.cacheBytes, settings.cacheSeed);
+    this.#filling = new Batch(settings.cacheSeed);
     if (settings.fsync === "interval")
       this.#flushTimer = timers.every(settings.fsyncIntervalMs, () => this.#flush());
   }
@@ -467,7 +468,7 @@ export class GroupCommit {
     this.#hooks.beforeCommit();
     for (const add of this.#added) add();
     const batch = this.#filling;
-    this.#filling = new Batch();
+    this.#filling = new Batch(this.#settings.cacheSeed);
     this.#inFlight = batch;
     const sync = this.#settings.fsync === "always" || isFlush;
     this.#isUnsynced = !sync;

@@ -1,6 +1,6 @@
 /**
- * Says where the row cache has the record of a key: a hash table of places, with open addressing and linear probing. It has the hashes
- * and not the keys, so the cache checks the key at each place that it is offered. All is in one typed array: a look-up touches one
+ * Says where the row cache or a batch has the record of a key: a hash table of places, with open addressing and linear probing. It has the hashes
+ * and not the keys, so its owner checks the key at each place that it is offered. All is in one typed array: a look-up touches one
  * line of the processor's cache, and the garbage collector has nothing to trace.
  */
 

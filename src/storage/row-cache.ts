@@ -14,6 +14,7 @@
  *     entry  hash of the key (4 bytes) | its length (4) | length of the record (4) | key | record
  */
 import { written } from "../codec/index.js";
+import { hashOfKey } from "./key-hash.js";
 import { PlaceIndex } from "./place-index.js";
 import { partitionOfKey, type StoreKey, type StoreKeyRange } from "./store-keys.js";
 
@@ -117,7 +118,7 @@ export class RowCache {
   /** Where the entry is that was found or set last. No place is ever given to another key. */
   lastPlace = NOWHERE;
 
-  /** @param seed of the hashes. Clients must not know it, or they could choose keys that all have the same hash */
+  /** @param seed see `hashOfKey` */
   constructor(bytesMax: number, seed = 0) {
     this.bytesMax = bytesMax;
     this.#slabBytes = Math.min(SLAB_BYTES_MAX, Math.floor(bytesMax / PARTS));
@@ -153,7 +154,7 @@ export class RowCache {
     const length = HEAD_BYTES + key.length + (record?.length ?? 0);
     if (Math.max(length, INDEX_BYTES) > this.#slabBytes) return this.delete(key);
     const index = this.#indexOf(key);
-    const hash = hashOf(key, this.#seed);
+    const hash = hashOfKey(key, this.#seed);
     const slot = this.#slotOf(index, key, hash);
     const start = this.#slabWith(length).append(hash, key, record);
     const place = (this.#gone + this.#slabs.length - 1) * this.#slabBytes + start;
@@ -206,7 +207,7 @@ export class RowCache {
   }
 
   /** It is -1 if the cache does not have the key. */
-  #slotOf(index: PlaceIndex, key: StoreKey, hash = hashOf(key, this.#seed)): number {
+  #slotOf(index: PlaceIndex, key: StoreKey, hash = hashOfKey(key, this.#seed)): number {
     for (let slot = index.find(hash); slot >= 0; slot = index.find(hash, slot)) {
       const place = index.placeAt(slot);
       if (this.#slabs[this.#ageOf(place)]?.hasKeyAt(this.#startOf(place), key) === true) return slot;
@@ -254,15 +255,4 @@ export class RowCache {
     this.#bytes -= this.#slabBytes + slab.indexBytes;
     this.#spare = slab.bytes;
   }
-}
-
-/** 30 bits, which V8 holds without allocating a number. Each step mixes the upper bits down, so that all of them depend on the seed. */
-function hashOf(key: string, seed: number): number {
-  let hash = seed;
-  for (let at = key.length - 1; at >= 0; at -= 2) {
-    const pair = (key.charCodeAt(at) << 8) | (at === 0 ? 0 : key.charCodeAt(at - 1));
-    hash = Math.imul(hash ^ pair, 0x9e3779b1);
-    hash ^= hash >>> 15;
-  }
-  return hash >>> 2;
 }

@@ -118,7 +118,7 @@ export class LogContents implements LogView {
   /** Adds an entry to the tail, unless there is one of the same dot. Returns whether it did. */
   addNew(dot: JournaledDot): boolean {
     const { dots, inChunksUpTo } = this.#tailOf(dot.actor);
-    const last = dots[dots.length - 1];
+    const last = dots.at(-1);
     // Every write comes here, and nearly always with the next counter.
     if (dot.counter > inChunksUpTo && (last === undefined || dot.counter > last.counter)) {
       dots.push(dot);

@@ -88,7 +88,8 @@ class FencedIds {
   }
 
   numberOf(requestId: string): number | undefined {
-    return this.#numbers.get(requestId);
+    // Every write asks, and mostly there are none. Even an empty map would enter the id into V8's table of all strings.
+    return this.size === 0 ? undefined : this.#numbers.get(requestId);
   }
 
   load(number: number, record: Buffer): void {

@@ -1,7 +1,8 @@
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { type RowKey, StoredEntries } from "../../../src/codec/index.js";
-import { rowRange, rowStoreKey } from "../../../src/storage/index.js";
+import { Batch } from "../../../src/storage/batch.js";
+import { metaKey, rowRange, rowStoreKey, type StoreKey } from "../../../src/storage/index.js";
 import { CommitFixture } from "./commit-fixture.js";
 
 const ROWS = ["a", "b"] as RowKey[];
@@ -86,4 +87,18 @@ it("counts a page among the bytes that wait for the disk, packed or not", () => 
   expect(f.commit.fillingBytes.size).toBeCloseTo(2_000, -2);
   f.pending(rowStoreKey(0, "a" as RowKey));
   expect(f.commit.fillingBytes.size).toBeCloseTo(2_000, -2);
+});
+
+it("finds each of its writes at any size, also among keys that have the same hash", () => {
+  // Among 200,000 keys, about twenty pairs share their 30 bits.
+  const keys = Array.from({ length: 200_000 }, (_, at) => metaKey(String(at).padStart(6, "0")));
+  const batch = new Batch(7);
+  const isWrong = (key: StoreKey): boolean => batch.writeOf(key)?.key !== key;
+  for (const [at, key] of keys.entries()) {
+    batch.put(key, undefined);
+    if (at < 20) expect(keys.slice(0, at + 2).filter(isWrong)).toEqual([keys[at + 1]]);
+  }
+  expect(keys.filter(isWrong)).toEqual([]);
+  for (const key of keys) batch.put(key, undefined);
+  expect(batch.writes).toHaveLength(keys.length);
 });
