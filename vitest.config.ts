@@ -41,13 +41,7 @@ const ALL_SUITES = {
 
 const IN_ONE_PROCESS = {
   ...ALL_SUITES,
-  // A worker runs hundreds of files, and keeps the compiled code of one for the next.
-  execArgv: [
-    ...BUSY_PROCESS_OPTIONS,
-    "--no-flush-bytecode",
-    "--retain-maps-for-n-gc=100",
-    "--initial-old-space-size=512",
-  ],
+  execArgv: [...BUSY_PROCESS_OPTIONS, "--initial-old-space-size=512"],
   sequence: { groupOrder: 0 },
 };
 
