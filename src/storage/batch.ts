@@ -54,13 +54,8 @@ export class Batch implements Changes {
 
   writeOf(key: StoreKey): Write | undefined {
     if (this.#pages !== undefined && isRow(key)) this.#unpack(partitionOfKey(key));
-    const index = this.#index;
-    if (index === undefined) return this.writes.find((write) => write.key === key);
-    const hash = hashOfKey(key, this.#seed);
-    for (let slot = index.find(hash); slot >= 0; slot = index.find(hash, slot)) {
-      const write = this.writes[index.placeAt(slot)];
-      if (write?.key === key) return write;
-    }
+    if (this.#index !== undefined) return this.#indexedWriteOf(key, this.#index);
+    for (const write of this.writes) if (write.key === key) return write;
     return undefined;
   }
 
@@ -106,6 +101,15 @@ export class Batch implements Changes {
   forEach(take: (change: Change) => void): void {
     for (const write of this.writes) take(write);
     for (const rows of this.#pages?.values() ?? []) rows.eachAsBytes((key, value) => take({ key, value }));
+  }
+
+  #indexedWriteOf(key: StoreKey, index: PlaceIndex): Write | undefined {
+    const hash = hashOfKey(key, this.#seed);
+    for (let slot = index.find(hash); slot >= 0; slot = index.find(hash, slot)) {
+      const write = this.writes[index.placeAt(slot)];
+      if (write?.key === key) return write;
+    }
+    return undefined;
   }
 
   #indexOfAll(): PlaceIndex {
