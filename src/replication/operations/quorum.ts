@@ -214,6 +214,11 @@ export class QuorumTracker {
     return this.#succeeded.includes(member);
   }
 
+  /** Whether an answer of the member counts towards the level. */
+  isInLevel(member: number): boolean {
+    return this.#parts.some(({ members }) => members.includes(member));
+  }
+
   #counts(member: number): boolean {
     return this.#succeeded.includes(member) || this.#stoodIn.includes(member);
   }

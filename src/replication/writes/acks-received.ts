@@ -2,9 +2,14 @@
 import type { LayoutView } from "../../topology/index.js";
 import type { QuorumTracker } from "../operations/quorum.js";
 
-/** A next replica does not count while it is being filled, because an abort would drop its copy without handing anything over (rule 25). */
+/**
+ * Only replicas that count for levels are reported. Any other may drop its copy without handing the write over: a next replica that is being
+ * filled, one whose move was aborted since it acknowledged, and a former one (rule 25). A write whose level needs more replicas than
+ * the present layout has still goes by those of an earlier one.
+ */
 export function acksReceived(view: LayoutView, partition: number, tracker: QuorumTracker): number {
   let count = 0;
-  for (const member of tracker.succeeded) if (!view.isNewcomer(partition, member)) count++;
+  for (const member of tracker.succeeded)
+    if (view.isVoter(partition, member) || tracker.isInLevel(member)) count++;
   return count;
 }

@@ -25,6 +25,8 @@ interface DiskSnapshot {
   readonly bytes: OrderedBytes;
   /** Whoever opens the copy notices that its log is damaged. */
   readonly isDamageSeen: boolean;
+  /** The store was repaired, and its node had not made the losses good. Only a file beside the store says so. */
+  readonly isRepairDue: boolean;
   readonly mark: Buffer | undefined;
   /** How often the mark had been replaced by then. */
   readonly marksReplaced: number;
@@ -162,6 +164,7 @@ export class SimulatedDisk {
   snapshot(): DiskSnapshot {
     return {
       ...this.#contents.asOpened(),
+      isRepairDue: this.#wasRepaired,
       mark: this.#mark.bytes,
       marksReplaced: this.#marksReplaced,
     };
@@ -176,14 +179,15 @@ export class SimulatedDisk {
   rollback(snapshot: DiskSnapshot, what: "disk" | "store"): void {
     this.#assertClosed("rolled back");
     this.#contents = new StoreContents(snapshot.bytes);
-    this.#wasRepaired ||= snapshot.isDamageSeen;
     if (what === "disk") {
+      this.#wasRepaired = snapshot.isRepairDue;
       this.#mark.restore(snapshot.mark);
       this.#marksReplaced++;
     } else {
       // Copying a store takes so long that the mark has reached the disk. A power cut during the next start does not take it.
       this.#mark.restore(this.#mark.bytes);
     }
+    this.#wasRepaired ||= snapshot.isDamageSeen;
   }
 
   /** A new, empty disk in its place. */

@@ -54,13 +54,15 @@ function flip(stage: FaultStage, fault: PlannedFault, letters: string): void {
 
 /**
  * Puts a copy back, and returns whether it has. If the mark on the disk was lost or replaced in the meantime, nothing tells the node
- * that its store is old. Such a copy is not put back over a vote that still counts, because no consensus holds then.
+ * that its store is old. Such a copy is not put back over a vote that still counts, because no consensus holds then. Nor is a store that
+ * waited for its salvage put back without the files beside it: only those could show that its clocks claim what is in its holes.
  */
 function putBack(stage: FaultStage, node: RunningNode, copy: DiskCopy, what: "disk" | "store"): boolean {
   const { disk } = node.host;
   const { snapshot, takenAtMs } = copy;
   const isSeen = what === "store" && disk.hasMarkSince(snapshot);
   if (!isSeen && hasOpenVoteSince(stage, node, copy)) return false;
+  if (!isSeen && what === "store" && snapshot.isRepairDue) return false;
   disk.rollback(snapshot, what);
   stage.destroyed(node, isSeen ? "seen" : "unseen", takenAtMs);
   return true;

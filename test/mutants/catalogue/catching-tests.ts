@@ -627,6 +627,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "silent-peers-confirm-users": { file: "test/unit/replication/gossip/access-gossip.test.ts" },
   "spare-behind-a-stalled-node": { file: "test/unit/client/routing/candidates.test.ts" },
   "newcomer-counts-as-an-ack": fixture("acknowledged-by-a-newcomer-of-an-aborted-move"),
+  "aborted-newcomer-counts-as-an-ack": fixture("move-aborted-before-the-answer"),
   "silent-peer-counts-as-back": fixture("hints-for-a-peer-that-falls-silent-again"),
   "hints-below-the-floor-are-delivered": fixture("hints-below-the-floor-of-a-new-replica"),
   "former-copy-settles-hints": fixture("got-its-partition-back-in-skipped-layouts"),

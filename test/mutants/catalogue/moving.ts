@@ -2110,8 +2110,20 @@ export const MOVING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/writes/acks-received.ts",
-        find: "if (!view.isNewcomer(partition, member))",
-        replace: "if (!view.isNewcomer(partition, -member))",
+        find: "view.isVoter(partition, member)",
+        replace: "view.isReplica(partition, member)",
+      },
+    ],
+  },
+  {
+    name: "aborted-newcomer-counts-as-an-ack",
+    rule: "25",
+    why: "a member that has acknowledged a write, and is not being filled, keeps the write",
+    edits: [
+      {
+        file: "src/replication/writes/acks-received.ts",
+        find: "view.isVoter(partition, member)",
+        replace: "!view.isNewcomer(partition, member)",
       },
     ],
   },

@@ -141,6 +141,25 @@ describe("a damaged log", () => {
     expect(held("a", "b")).toEqual(["a"]);
   });
 
+  test.each([
+    ["disk", true],
+    ["store", false],
+  ] as const)(
+    "is known beside the store until the repair is accepted; a copy of the %s has that: %s",
+    (what, has) => {
+      for (const key of ["a", "b"]) write(key);
+      host.disk.findDamage();
+      restart();
+      const snapshot = host.disk.snapshot();
+      host.crash();
+      host.disk.wipe();
+      host.disk.rollback(snapshot, what);
+      host.restart();
+      open();
+      expect([held("a", "b"), wasRepaired]).toEqual([["a", "b"], has]);
+    },
+  );
+
   test("brings overwritten values back", () => {
     write("k", { bytes: 1 });
     restart();
