@@ -1,7 +1,9 @@
 /** Polls for a state of the cluster. */
 import { setTimeout as delay } from "node:timers/promises";
+import { type AdminClient, AtollError } from "../src/client/index.js";
 
 const POLL_MS = 50;
+const LAYOUT_POLL_MS = 100;
 const MOVE_POLL_MS = 500;
 const MOVE_POLL_MS_MAX = 2_000;
 const MOVE_POLL_PART = 1 / 20;
@@ -9,6 +11,29 @@ const MOVE_POLL_PART = 1 / 20;
 /** The pause before the next question about a move. Each question costs all members some work, so a long move is asked for less often. */
 export function movePollMs(elapsedMs: number): number {
   return Math.min(MOVE_POLL_MS_MAX, MOVE_POLL_MS + elapsedMs * MOVE_POLL_PART);
+}
+
+/**
+ * Makes the pause before the next question about a move, and ends it as soon as the node has a later layout than `version`. Each step
+ * of a move is a layout, and that question costs next to nothing. If it fails, the pause goes on, and the caller's next question shows why.
+ */
+export async function pauseUntilLayout(
+  admin: Pick<AdminClient, "hasLayoutAfter">,
+  version: number,
+  pauseMs: number,
+  signal?: AbortSignal,
+): Promise<void> {
+  const endMs = performance.now() + pauseMs;
+  const leftMs = (): number => Math.max(1, Math.ceil(endMs - performance.now()));
+  try {
+    for (let polls = Math.floor(pauseMs / LAYOUT_POLL_MS); polls > 1 && leftMs() > LAYOUT_POLL_MS; polls--) {
+      await delay(LAYOUT_POLL_MS, undefined, { signal });
+      if (await admin.hasLayoutAfter(version, { signal, timeoutMs: leftMs() })) return;
+    }
+  } catch (error) {
+    if (!(error instanceof AtollError)) throw error;
+  }
+  await delay(leftMs(), undefined, { signal });
 }
 
 /**

@@ -283,10 +283,18 @@ export class AdminClient implements AsyncDisposable {
     return layout.replicaSets.map(({ members }) => members.flatMap((number) => ids.get(number) ?? []));
   }
 
-  async #clientLayout(options: AdminCallOptions): Promise<kv.GetLayoutResponse__Output["layout"]> {
+  /** @internal Whether the node has a later layout. The node asks no other member, and sends nothing while it has none. */
+  async hasLayoutAfter(version: number, options: AdminCallOptions = {}): Promise<boolean> {
+    return Boolean(await this.#clientLayout(options, { knownVersion: version }));
+  }
+
+  async #clientLayout(
+    options: AdminCallOptions,
+    request: kv.GetLayoutRequest = {},
+  ): Promise<kv.GetLayoutResponse__Output["layout"]> {
     const { path, requestSerialize, responseDeserialize } = kvService.GetLayout;
     const { layout } = await this.#call<kv.GetLayoutResponse__Output>(options, (callOptions, done) =>
-      this.#stub.makeUnaryRequest(path, requestSerialize, responseDeserialize, {}, callOptions, done),
+      this.#stub.makeUnaryRequest(path, requestSerialize, responseDeserialize, request, callOptions, done),
     );
     return layout;
   }

@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { movePollMs, pollUntil } from "../../../cluster/polling.js";
+import { movePollMs, pauseUntilLayout, pollUntil } from "../../../cluster/polling.js";
+import { AtollError } from "../../../src/client/index.js";
 
 describe("polling", () => {
   const never = new AbortController().signal;
@@ -21,6 +22,32 @@ describe("polling", () => {
     const polling = pollUntil(async () => false, 10_000, stop.signal);
     stop.abort();
     await expect(polling).rejects.toThrow(/abort/);
+  });
+});
+
+describe("the pause between two questions about a move", () => {
+  const AN_HOUR_MS = 3_600_000;
+
+  it("ends with the next layout", async () => {
+    const asked: number[] = [];
+    await pauseUntilLayout({ hasLayoutAfter: async (version) => asked.push(version) === 2 }, 7, AN_HOUR_MS);
+    expect(asked).toEqual([7, 7]);
+  });
+
+  it("ends without one, too", async () => {
+    await expect(pauseUntilLayout({ hasLayoutAfter: async () => false }, 7, 250)).resolves.toBeUndefined();
+  });
+
+  it("goes on without more questions if the node fails, and ends with its signal", async () => {
+    const stop = new AbortController();
+    let asked = 0;
+    const hasLayoutAfter = async (): Promise<boolean> => {
+      asked++;
+      setImmediate(() => stop.abort());
+      throw new AtollError({ code: "UNAVAILABLE", reason: undefined, message: "the node is down" });
+    };
+    await expect(pauseUntilLayout({ hasLayoutAfter }, 7, AN_HOUR_MS, stop.signal)).rejects.toThrow(/abort/);
+    expect(asked).toBe(1);
   });
 });
 
