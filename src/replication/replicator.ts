@@ -540,6 +540,7 @@ export class Replicator {
     this.#writes.layoutChanged();
     this.#environment.fence.layoutChanged(members);
     this.votes.layoutChanged();
+    this.moves.lookSoon();
   }
 
   /**
@@ -732,6 +733,9 @@ export class Replicator {
 
   #adopted(replica: PartitionReplica, source: number, isAllOfSource: boolean): void {
     this.#antiEntropy.adopted(replica, source, isAllOfSource);
+    const { self, view } = this.#environment;
+    if (this.catchUp.sessions.size === 0 && view.isNewcomer(replica.partition, self.number))
+      this.moves.lookSoon();
     this.#receiver.retryBuffered(replica);
     replica.aheadRows.sweep(
       (actor) => this.#views.isPast(actor),

@@ -49,6 +49,7 @@ export const KNOBS = [
   "link-frame-bytes",
   "link-queue-bytes",
   "log-chunk-entries",
+  "move-looks",
   "orphaned-rows",
   "page-bytes",
   "partitions-a-turn",

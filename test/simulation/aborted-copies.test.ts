@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { VersionVector } from "../../src/causality/index.js";
 import { putOf, type SimulatedCluster } from "../../src/simulator/index.js";
 import { hasAllOf } from "./inspected.js";
-import { change, isMoved, move, moveAndWait } from "./moving.js";
+import { change, isMoved, move, moveAndWait, moveUntilCopied } from "./moving.js";
 import { eu, wired } from "./wiring.js";
 
 const ONE = { consistency: { level: "ONE" } } as const;
@@ -20,8 +20,7 @@ function begin(plan: Record<string, number>) {
   cluster.converge();
   const newcomers = waiting.filter((id) => plan[id] === 1);
   const rest = ["eu-2", "eu-3", ...waiting].filter((id) => !newcomers.includes(id));
-  move(cluster, "eu-2", plan);
-  cluster.runFor(100);
+  moveUntilCopied(cluster, "eu-2", plan);
   for (const one of ["eu-1", ...newcomers]) for (const other of rest) cluster.cut(one, other);
   const tellLayout = (): void => {
     connect("eu-1", "eu-7");

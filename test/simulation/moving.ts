@@ -23,6 +23,22 @@ export function move(
   apply(cluster, at, { capacities: new Map(Object.entries(capacities)) });
 }
 
+/** Begins a move of little data, and returns when the next replicas have their copies. No partition has ended its first step by then. */
+export function moveUntilCopied(
+  cluster: SimulatedCluster,
+  at: string,
+  capacities: Readonly<Record<string, number>>,
+): void {
+  move(cluster, at, capacities);
+  const { version } = cluster.node(at).api.layout;
+  cluster.waitUntil("all have the layout, and their copies", () =>
+    cluster.nodes.every(
+      ({ api }) => api.layout.version >= version && api.status().partitionsCatchingUp === 0,
+    ),
+  );
+  expect(cluster.node(at).api.layout.version).toBe(version);
+}
+
 /** Moves data, and waits until only the new replicas count. Former ones may be away. */
 export function moveAndWait(
   cluster: SimulatedCluster,

@@ -4,7 +4,7 @@ import { VersionVector } from "../../src/causality/index.js";
 import type { Operation } from "../../src/replication/index.js";
 import { getOf, putOf, SimulatedCluster } from "../../src/simulator/index.js";
 import { hasAllOf } from "./inspected.js";
-import { change, isMoved, move, moveAndWait } from "./moving.js";
+import { change, isMoved, moveAndWait, moveUntilCopied } from "./moving.js";
 
 /** Starts a cluster with one partition, in which all replicas have an old value, and a session. */
 function begin(options: Parameters<typeof SimulatedCluster.ready>[0]) {
@@ -32,8 +32,7 @@ function begin(options: Parameters<typeof SimulatedCluster.ready>[0]) {
 it("when a replica that had the write gets the partition anew after an abort", () => {
   const { call, cluster, connect } = begin({ regions: ["eu"], nodesPerRegion: 5, waiting: ["eu-4", "eu-5"] });
   const rest = ["eu-2", "eu-3", "eu-5"];
-  move(cluster, "eu-2", { "eu-3": 0, "eu-4": 1 });
-  cluster.runFor(100);
+  moveUntilCopied(cluster, "eu-2", { "eu-3": 0, "eu-4": 1 });
   for (const one of ["eu-1", "eu-4"]) for (const other of rest) cluster.cut(one, other);
   expect(call("eu-1", putOf("k", "mine"))).toBe("written");
   cluster.runFor(15_000);

@@ -20,7 +20,7 @@
 import type { VersionVector } from "../../causality/index.js";
 import { FEATURES, type MovesMessage } from "../../codec/index.js";
 import type { PartitionReplica } from "../../replica/index.js";
-import type { Timer } from "../../runtime/index.js";
+import { knob, type Timer } from "../../runtime/index.js";
 import {
   advanceMoves,
   groupsOf,
@@ -40,8 +40,13 @@ import type { SurvivingWrites } from "../stability/surviving-writes.js";
 import type { Views } from "../stability/views.js";
 import type { LayoutVotes, Propose } from "./layout-votes.js";
 
-/** A move of little data takes four steps, and each waits for two rounds at most. */
 const ROUND_MS = 200;
+/**
+ * In rounds alone, each step would wait for two of them: that of the member which finishes last, and that of the leader. So a node also looks
+ * between the rounds when a step may have ended, and again while it has unfinished partitions, up to so many times.
+ */
+const LOOK_MS = 20;
+const LOOKS_MAX = 8;
 /**
  * Every layout costs each member some work. So the first partition that is ready waits for others, unless all that move are
  * ready before. It waits for a part of the time that the move has taken so far, within these bounds.
@@ -114,6 +119,8 @@ export class PartitionMoves {
   /** When this node was last seen to take operations, on the monotonic clock. It takes none once it is about to leave. */
   #servedAtMs = Number.NEGATIVE_INFINITY;
   #timer: Timer | undefined;
+  #lookTimer: Timer | undefined;
+  #looksLeft = 0;
 
   constructor(environment: Environment, parts: Parts) {
     this.#environment = environment;
@@ -127,11 +134,23 @@ export class PartitionMoves {
 
   close(): void {
     this.#timer?.cancel();
+    this.#timer = undefined;
+    this.#lookTimer?.cancel();
     this.#rowHandover.clear();
   }
 
   receive(from: number, { unfinished, version }: MovesMessage): void {
+    const before = this.#reports.get(from);
     this.#reports.set(from, { version, unfinished: new Set(unfinished) });
+    const isNews = before?.version !== version || before.unfinished.size > 0;
+    if (isNews && unfinished.length === 0 && this.#isLeader()) this.lookSoon();
+  }
+
+  /** A step may be finished within a round trip or two, as after a new layout or the last catch-up. */
+  lookSoon(): void {
+    if (this.#timer === undefined || !this.#isUnderWay) return;
+    this.#looksLeft = knob("move-looks", LOOKS_MAX);
+    this.#lookLater();
   }
 
   peerDown(peer: number): void {
@@ -159,26 +178,48 @@ export class PartitionMoves {
     return this.#environment.view.layout.moves ?? [];
   }
 
+  get #isUnderWay(): boolean {
+    const { leaving, moves } = this.#environment.view.layout;
+    return moves !== undefined || leaving !== undefined;
+  }
+
   #round(): void {
     const { clock, self, view } = this.#environment;
     const { layout } = view;
     if (!view.isAboutToLeave(self.number)) this.#servedAtMs = clock.monotonicMs();
-    if (layout.moves === undefined && layout.leaving === undefined) {
+    if (!this.#isUnderWay) {
       this.#progress.clear();
       this.#reports.clear();
       this.#rowHandover.clear();
       this.#begunAtMs = undefined;
       return;
     }
+    this.#report(layout);
+    this.#hurry(layout);
+    this.#advance(layout);
+  }
+
+  #lookLater(): void {
+    if (this.#looksLeft === 0) return;
+    this.#lookTimer ??= this.#environment.timers.after(LOOK_MS, () => {
+      this.#lookTimer = undefined;
+      this.#looksLeft--;
+      if (!this.#isUnderWay) return;
+      const { layout } = this.#environment.view;
+      if (this.#report(layout).size > 0) this.#lookLater();
+      this.#advance(layout);
+    });
+  }
+
+  /** Tells the others which partitions this node has not finished, and returns those. */
+  #report({ version }: Layout): ReadonlySet<number> {
+    const { clock, self } = this.#environment;
     this.#begunAtMs ??= clock.monotonicMs();
     const { unfinished } = this;
-    this.#reports.set(self.number, {
-      version: layout.version,
-      unfinished: new Set(unfinished),
-    });
-    this.#tell({ type: "moves", version: layout.version, unfinished });
-    this.#hurry(layout);
-    if (!this.#isChanging) this.#advance(layout, this.#isLeader());
+    const report = { version, unfinished: new Set(unfinished) };
+    this.#reports.set(self.number, report);
+    this.#tell({ type: "moves", version, unfinished });
+    return report.unfinished;
   }
 
   /**
@@ -221,7 +262,9 @@ export class PartitionMoves {
     return members.find(({ number }) => isFit(number))?.number === self.number;
   }
 
-  #advance(layout: Layout, isLeader: boolean): void {
+  #advance(layout: Layout): void {
+    if (this.#isChanging) return;
+    const isLeader = this.#isLeader();
     const next = (present: Layout): Layout | undefined =>
       present.moves === undefined && this.#mayLetGo(present)
         ? letGo(present)

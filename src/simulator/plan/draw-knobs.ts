@@ -56,6 +56,7 @@ const SMALL: Readonly<Record<Knob, readonly [number, ...number[]]>> = {
   "link-frame-bytes": [1, 300],
   "link-queue-bytes": [400, 4_000],
   "log-chunk-entries": [1, 10],
+  "move-looks": [0],
   "orphaned-rows": [1, 2],
   "page-bytes": [1, 200],
   "partitions-a-turn": [1],

@@ -2,7 +2,7 @@
  * When a next replica may say that it has finished the second step: then the former ones are no longer asked (rule 25). And when the
  * next layout is made.
  */
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { actorOf, Context, VersionVector } from "../../../../src/causality/index.js";
 import { FEATURES } from "../../../../src/codec/index.js";
 import type { LayoutOutcome, LayoutRequest } from "../../../../src/node/index.js";
@@ -12,6 +12,7 @@ import { LayoutVotes, type Propose } from "../../../../src/replication/layouts/l
 import { PartitionMoves } from "../../../../src/replication/layouts/partition-moves.js";
 import { Statements } from "../../../../src/replication/stability/statements.js";
 import { Views } from "../../../../src/replication/stability/views.js";
+import { withKnobs } from "../../../../src/runtime/index.js";
 import { SimulatedCluster } from "../../../../src/simulator/index.js";
 import type { Move } from "../../../../src/topology/index.js";
 import {
@@ -21,6 +22,7 @@ import {
   LayoutView,
   stageChange,
 } from "../../../../src/topology/index.js";
+import { isMoved, move } from "../../../simulation/moving.js";
 import { live } from "../../crdt/row-builders.js";
 import { rowKeyOf } from "../../replica/replica-fixture.js";
 import { Lab } from "../lab.js";
@@ -338,6 +340,20 @@ it("adds nothing to a finished copy on a disk that is nearly full, and has it ca
   cluster.stopAll();
 });
 
+it("takes the three steps of a move of little data sooner than its rounds would", () => {
+  const tookMs = (): number => {
+    const cluster = SimulatedCluster.ready({ regions: ["eu"], nodesPerRegion: 4, waiting: ["eu-4"] });
+    cluster.put("eu-2", "k", "v");
+    move(cluster, "eu-2", { "eu-4": 1 });
+    const begunAtMs = cluster.world.time.nowMs;
+    cluster.waitUntil("all has moved", () => isMoved(cluster));
+    const endedAtMs = cluster.world.time.nowMs;
+    cluster.stopAll();
+    return endedAtMs - begunAtMs;
+  };
+  expect(tookMs()).toBeLessThan(withKnobs({ "move-looks": 0 }, tookMs) / 2);
+});
+
 const WRITER = actorOf(2, 7);
 
 /** By layout 5, each partition moves from members 1, 2 and 3 to members 2, 3 and 4. */
@@ -405,6 +421,48 @@ describe("clocks are exchanged out of turn", () => {
     hear(1);
     member.runFor(5_000);
     expect(exchanged).toEqual([]);
+  });
+});
+
+describe("between the rounds", () => {
+  it("the first member proposes the next layout soon after the last report", () => {
+    const { changes, member, report } = moving(1, "copy");
+    report([2, 3]);
+    member.runFor(50);
+    expect(changes).toEqual([]);
+    report([4]);
+    member.runFor(50);
+    expect(changes).toHaveLength(1);
+  });
+
+  it("a member looks again while it has unfinished partitions, but only for a while", () => {
+    const { hear, member, moves } = moving(4, "copy");
+    const looks = vi.spyOn(moves, "unfinished", "get");
+    member.replica().setDoubt(newDoubt("empty"));
+    moves.lookSoon();
+    member.runFor(190);
+    expect(looks.mock.calls.length).toBeGreaterThan(2);
+    looks.mockClear();
+    member.runFor(1_000);
+    expect(looks).toHaveBeenCalledTimes(5);
+
+    for (const from of [1, 2]) hear(from);
+    member.replica().setDoubt(undefined);
+    member.runFor(20);
+    looks.mockClear();
+    moves.lookSoon();
+    member.runFor(150);
+    expect(looks).toHaveBeenCalledTimes(1);
+  });
+
+  it("a node that has stopped does not look", () => {
+    const { member, moves } = moving(4, "copy");
+    moves.lookSoon();
+    moves.close();
+    member.runFor(100);
+    moves.lookSoon();
+    member.runFor(1_000);
+    expect(member.takeAll()).toEqual([]);
   });
 });
 
