@@ -227,12 +227,15 @@ class Disaster implements Stage {
       if (this.scene.nowMs > endMs) throw new Error(problems().join("; "));
   }
 
+  /** A ready node may still fetch what it has missed, and with small pages a full sync from another region takes a minute. */
   #letRowsSpread(): void {
     const latestMs = this.scene.nowMs + READY_WITHIN_MS;
     for (let endMs = this.scene.nowMs + SPREAD_MS; this.scene.nowMs < Math.min(endMs, latestMs);) {
       const announced = this.#cluster.total("rows_announced");
       this.operator.runFor(1_000);
       if (this.#cluster.total("rows_announced") > announced) endMs = this.scene.nowMs + SPREAD_MS;
+      if (this.scene.living.some(({ api }) => api.status().catchUp.partitions > 0))
+        endMs = Math.max(endMs, this.scene.nowMs + 1);
     }
   }
 

@@ -1,7 +1,9 @@
 /** Clients that carry a token from before a loss to the time after it: sessions, a watch, and backups of changes. */
+
 import { VersionVector } from "../../../src/causality/index.js";
 import type { RowKey } from "../../../src/codec/index.js";
 import type { Failure, PartitionPage, PartitionRow } from "../../../src/replication/index.js";
+import { knob } from "../../../src/runtime/index.js";
 import { getOf, putOf, type RunningNode } from "../../../src/simulator/index.js";
 import { WatchReader } from "../watch-reader.js";
 import { EARLY_VALUE, type NewKeys } from "./new-keys.js";
@@ -39,12 +41,15 @@ export class Sessions implements Client {
   check(): number {
     const scene = this.#scene;
     const sessions = this.#sessions.filter(({ seen }) => seen !== undefined);
+    // A replica that keeps the last counters of only a few past incarnations cannot account for a token that names another one (rule 8).
+    const recallsActors = knob("forgotten-actors", Number.POSITIVE_INFINITY) === Number.POSITIVE_INFINITY;
     for (const { beganAtMs, isMissed, key, seen } of sessions) {
       const { nodeId } = scene.random.oneOf(scene.living).member;
       const shown = scene.cluster.values(nodeId, key, { session: seen }).join();
       const isSafe = scene.isAfterAllLosses(beganAtMs);
       if (isSafe && isMissed) throw new Error(`${key}, begun at ${beganAtMs}, has missed its own put`);
-      if (!["v", ...(isSafe ? [] : ["", "! SESSION_LOST"])].includes(shown))
+      const allowed = ["v", ...(isSafe ? [] : [""]), ...(isSafe && recallsActors ? [] : ["! SESSION_LOST"])];
+      if (!allowed.includes(shown))
         throw new Error(`${key}, begun at ${beganAtMs}, reads "${shown}" at ${nodeId}`);
     }
     return sessions.filter(({ beganAtMs }) => scene.isAfterAllLosses(beganAtMs)).length;
