@@ -37,7 +37,7 @@ const REMOVED_WITHIN_MS = 60_000;
 const RECOVERY_MS = 40_000;
 /** With small pages, a copy from another region takes minutes after a long run. */
 const READY_WITHIN_MS = 600_000;
-/** Rows that only a repaired store has reach the others within this time after the last announcement. */
+/** Rows that only a repaired store has reach the others within this time after the last announcement, and the next damaged row heals as soon. */
 const SPREAD_MS = 30_000;
 
 /** Returns the kinds of clients that had a result which a promise binds. Throws if a promise breaks, with the events of the run. */
@@ -230,10 +230,11 @@ class Disaster implements Stage {
   /** A ready node may still fetch what it has missed, and with small pages a full sync from another region takes a minute. */
   #letRowsSpread(): void {
     const latestMs = this.scene.nowMs + READY_WITHIN_MS;
+    const mended = (): number => this.#cluster.total("rows_announced") + this.#cluster.total("rows_healed");
     for (let endMs = this.scene.nowMs + SPREAD_MS; this.scene.nowMs < Math.min(endMs, latestMs);) {
-      const announced = this.#cluster.total("rows_announced");
+      const before = mended();
       this.operator.runFor(1_000);
-      if (this.#cluster.total("rows_announced") > announced) endMs = this.scene.nowMs + SPREAD_MS;
+      if (mended() > before) endMs = this.scene.nowMs + SPREAD_MS;
       if (this.scene.living.some(({ api }) => api.status().catchUp.partitions > 0))
         endMs = Math.max(endMs, this.scene.nowMs + 1);
     }

@@ -3,7 +3,6 @@
 import { VersionVector } from "../../../src/causality/index.js";
 import type { RowKey } from "../../../src/codec/index.js";
 import type { Failure, PartitionPage, PartitionRow } from "../../../src/replication/index.js";
-import { knob } from "../../../src/runtime/index.js";
 import { getOf, putOf, type RunningNode } from "../../../src/simulator/index.js";
 import { WatchReader } from "../watch-reader.js";
 import { EARLY_VALUE, type NewKeys } from "./new-keys.js";
@@ -41,14 +40,16 @@ export class Sessions implements Client {
   check(): number {
     const scene = this.#scene;
     const sessions = this.#sessions.filter(({ seen }) => seen !== undefined);
-    // A replica that keeps the last counters of only a few past incarnations cannot account for a token that names another one (rule 8).
-    const recallsActors = knob("forgotten-actors", Number.POSITIVE_INFINITY) === Number.POSITIVE_INFINITY;
     for (const { beganAtMs, isMissed, key, seen } of sessions) {
       const { nodeId } = scene.random.oneOf(scene.living).member;
       const shown = scene.cluster.values(nodeId, key, { session: seen }).join();
       const isSafe = scene.isAfterAllLosses(beganAtMs);
       if (isSafe && isMissed) throw new Error(`${key}, begun at ${beganAtMs}, has missed its own put`);
-      const allowed = ["v", ...(isSafe ? [] : [""]), ...(isSafe && recallsActors ? [] : ["! SESSION_LOST"])];
+      const allowed = [
+        "v",
+        ...(isSafe ? [] : [""]),
+        ...(isSafe && scene.recallsActors ? [] : ["! SESSION_LOST"]),
+      ];
       if (!allowed.includes(shown))
         throw new Error(`${key}, begun at ${beganAtMs}, reads "${shown}" at ${nodeId}`);
     }
@@ -169,7 +170,8 @@ export class Backups implements Client {
     const whole = this.#takeAtRest(partition, undefined).rows;
     const isLost = ([rowKey, text]: [RowKey, string]): boolean =>
       text === EARLY_VALUE.slice(0, TEXT_BYTES) && !whole.has(rowKey);
-    if (base === this.#first.get(partition) && warnedOfMs.length === 0 && [...base.rows].some(isLost))
+    const mustWarn = base === this.#first.get(partition) && scene.recallsActors;
+    if (mustWarn && warnedOfMs.length === 0 && [...base.rows].some(isLost))
       throw new Error(`${what} does not warn, although early rows are lost`);
     for (const rowKey of new Set([...whole.keys(), ...rows.keys()]))
       if (rows.get(rowKey) !== whole.get(rowKey))

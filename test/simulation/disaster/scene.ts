@@ -1,6 +1,7 @@
 /** What the events and the clients of a disaster share: the cluster, the random numbers, and what was lost when. */
 import type { NodeStatus } from "../../../src/node/index.js";
 import type { Operation, OperationOptions, Outcome } from "../../../src/replication/index.js";
+import { knob } from "../../../src/runtime/index.js";
 import type { SeededRandom } from "../../../src/runtime/simulated/index.js";
 import type { RunningNode, SimulatedCluster } from "../../../src/simulator/index.js";
 import { type LayoutView, viewOf } from "../../../src/topology/index.js";
@@ -93,6 +94,11 @@ export class Scene {
   get mayHaveLostIncarnations(): boolean {
     const first = this.cluster.nodes.slice(0, this.cluster.layout.members.length);
     return this.hasLostTime && first.every((node) => this.harmed.has(node) || this.dead.has(node));
+  }
+
+  /** If a seed lets replicas keep the last counters of only a few past incarnations, they cannot tell whether older writes are lost (rule 8). */
+  get recallsActors(): boolean {
+    return knob("forgotten-actors", Number.POSITIVE_INFINITY) === Number.POSITIVE_INFINITY;
   }
 
   hasUnharmedReplica(partition: number): boolean {
