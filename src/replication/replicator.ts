@@ -540,7 +540,7 @@ export class Replicator {
     this.#writes.layoutChanged();
     this.#environment.fence.layoutChanged(members);
     this.votes.layoutChanged();
-    this.moves.lookSoon();
+    this.moves.layoutChanged();
   }
 
   /**

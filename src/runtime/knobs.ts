@@ -45,6 +45,7 @@ export const KNOBS = [
   "handover-rows",
   "held-answer-bytes",
   "journal-entries",
+  "known-to-clients-ms",
   "link-credit-bytes",
   "link-frame-bytes",
   "link-queue-bytes",

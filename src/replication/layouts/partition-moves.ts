@@ -14,8 +14,8 @@
  *   majority of the next ones has the rows of which no clock tells, and all that it had by then.
  * - In `leave`, a former replica is finished when a majority of the new ones has those rows, and all that it had by then.
  *
- * Members that leave the cluster go when nothing moves any more, they keep no copies of writes for others, and they have answered their
- * last operations.
+ * Members that leave the cluster go when nothing moves any more, they keep no copies of writes for others, they have answered their
+ * last operations, and their clients have had the time to hear of a member that stays.
  */
 import type { VersionVector } from "../../causality/index.js";
 import { FEATURES, type MovesMessage } from "../../codec/index.js";
@@ -67,6 +67,8 @@ const HURRIED_ROUNDS = 10;
 const HURRIED_PARTITIONS_MAX = 256;
 /** A member that is about to leave waits for its last operations for so long at most. */
 const LAST_ANSWERS_MS = 30_000;
+/** A client that makes no calls asks for the layout within ten seconds, so it knows a member that has joined this long ago. */
+const KNOWN_TO_CLIENTS_MS = 12_000;
 /** Where nothing moves, such a member names this partition as unfinished while it waits. */
 const ANY_PARTITION = 0;
 
@@ -118,6 +120,8 @@ export class PartitionMoves {
   #readyVersion = 0;
   /** When this node was last seen to take operations, on the monotonic clock. It takes none once it is about to leave. */
   #servedAtMs = Number.NEGATIVE_INFINITY;
+  /** When this node first saw each member, on the monotonic clock. Those of its first layout count as known for ever. */
+  #metAtMs: ReadonlyMap<number, number> = new Map();
   #timer: Timer | undefined;
   #lookTimer: Timer | undefined;
   #looksLeft = 0;
@@ -129,6 +133,7 @@ export class PartitionMoves {
   }
 
   start(): void {
+    this.#meetMembers(Number.NEGATIVE_INFINITY);
     this.#timer = this.#environment.timers.every(ROUND_MS, () => this.#round());
   }
 
@@ -146,6 +151,11 @@ export class PartitionMoves {
     if (isNews && unfinished.length === 0 && this.#isLeader()) this.lookSoon();
   }
 
+  layoutChanged(): void {
+    this.#meetMembers(this.#environment.clock.monotonicMs());
+    this.lookSoon();
+  }
+
   /** A step may be finished within a round trip or two, as after a new layout or the last catch-up. */
   lookSoon(): void {
     if (this.#timer === undefined || !this.#isUnderWay) return;
@@ -160,10 +170,10 @@ export class PartitionMoves {
 
   /** The partitions whose present step this node has not finished. */
   get unfinished(): readonly number[] {
-    const owesAnswers = this.#owesLastAnswers();
-    if (owesAnswers && this.#moves.length === 0) return [ANY_PARTITION];
+    const isNeeded = this.#owesLastAnswers() || this.#isAllThatClientsKnow();
+    if (isNeeded && this.#moves.length === 0) return [ANY_PARTITION];
     return this.#moves
-      .filter((move) => !this.#isFinished(move) || (owesAnswers && move.step === "leave"))
+      .filter((move) => !this.#isFinished(move) || (isNeeded && move.step === "leave"))
       .map(({ partition }) => partition);
   }
 
@@ -172,6 +182,22 @@ export class PartitionMoves {
     const { clock, self, view } = this.#environment;
     const isInTime = clock.monotonicMs() - this.#servedAtMs < LAST_ANSWERS_MS;
     return view.isAboutToLeave(self.number) && isInTime && this.#parts.isAnswering();
+  }
+
+  /** If all members that stay are new, a quiet client may know none of them, and would lose the cluster with those that leave. */
+  #isAllThatClientsKnow(): boolean {
+    const { clock, self, view } = this.#environment;
+    if (!view.isAboutToLeave(self.number)) return false;
+    const { leaving = [] } = view.layout;
+    const knownIfBeforeMs = clock.monotonicMs() - knob("known-to-clients-ms", KNOWN_TO_CLIENTS_MS);
+    return this.#metAtMs
+      .entries()
+      .every(([member, atMs]) => leaving.includes(member) || atMs > knownIfBeforeMs);
+  }
+
+  #meetMembers(nowMs: number): void {
+    const { members } = this.#environment.view.layout;
+    this.#metAtMs = new Map(members.map(({ number }) => [number, this.#metAtMs.get(number) ?? nowMs]));
   }
 
   get #moves(): readonly Move[] {

@@ -52,6 +52,7 @@ const SMALL: Readonly<Record<Knob, readonly [number, ...number[]]>> = {
   "handover-rows": [1, 2],
   "held-answer-bytes": [0, 2_000],
   "journal-entries": [10, 200],
+  "known-to-clients-ms": [0],
   "link-credit-bytes": [1_024, 16_384],
   "link-frame-bytes": [1, 300],
   "link-queue-bytes": [400, 4_000],

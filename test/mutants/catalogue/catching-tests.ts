@@ -628,6 +628,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "spare-behind-a-stalled-node": { file: "test/unit/client/routing/candidates.test.ts" },
   "newcomer-counts-as-an-ack": fixture("acknowledged-by-a-newcomer-of-an-aborted-move"),
   "aborted-newcomer-counts-as-an-ack": fixture("move-aborted-before-the-answer"),
+  "leaves-before-clients-know-another": { file: "test/unit/replication/layouts/partition-moves.test.ts" },
   "silent-peer-counts-as-back": fixture("hints-for-a-peer-that-falls-silent-again"),
   "hints-below-the-floor-are-delivered": fixture("hints-below-the-floor-of-a-new-replica"),
   "former-copy-settles-hints": fixture("got-its-partition-back-in-skipped-layouts"),

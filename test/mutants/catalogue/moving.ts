@@ -1220,7 +1220,7 @@ export const MOVING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/layouts/partition-moves.ts",
-        find: ' || (owesAnswers && move.step === "leave")',
+        find: ' || (isNeeded && move.step === "leave")',
         replace: "",
       },
     ],
@@ -2112,6 +2112,18 @@ export const MOVING: readonly Mutant[] = [
         file: "src/replication/writes/acks-received.ts",
         find: "view.isVoter(partition, member)",
         replace: "view.isReplica(partition, member)",
+      },
+    ],
+  },
+  {
+    name: "leaves-before-clients-know-another",
+    rule: "25",
+    why: "a member that has handed everything over is needed by nobody",
+    edits: [
+      {
+        file: "src/replication/layouts/partition-moves.ts",
+        find: " || this.#isAllThatClientsKnow()",
+        replace: " || (this.#isAllThatClientsKnow() && this.#looksLeft < 0)",
       },
     ],
   },

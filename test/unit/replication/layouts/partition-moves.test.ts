@@ -424,6 +424,36 @@ describe("clocks are exchanged out of turn", () => {
   });
 });
 
+describe("a member that has handed everything over", () => {
+  /** Member 1 has run since it was alone with `founders`. Now the others have joined, and `leaving` are to leave. */
+  function leavingAfterJoins(founders: number, leaving: readonly number[]) {
+    const member = ScriptedNode.among({ eu: 3 }, { self: 1, partitions: 1, replicas: 1 });
+    const { members } = member.layout;
+    member.goBy({ members: members.slice(0, founders), replicaSets: [[1]] });
+    const moves = new PartitionMoves(member.environment, {
+      ...{ peerClocks: new PeerClocks(), ...OTHER_PARTS, statements: new Statements() },
+      views: new Views({ version: 1, hash: "" }, 1, new Map()),
+      votes: new LayoutVotes(member.environment, []),
+    });
+    moves.start();
+    member.goBy({ version: 9, isManaged: true, members, replicaSets: [[3]], leaving });
+    moves.layoutChanged();
+    return { member, moves };
+  }
+
+  it("stays until a quiet client has asked for the layout, if all that stay are new", () => {
+    const { member, moves } = leavingAfterJoins(2, [1, 2]);
+    member.runFor(10_500);
+    expect(moves.unfinished).not.toEqual([]);
+    member.runFor(2_000);
+    expect(moves.unfinished).toEqual([]);
+  });
+
+  it("may go at once if an earlier member stays", () => {
+    expect(leavingAfterJoins(2, [1]).moves.unfinished).toEqual([]);
+  });
+});
+
 describe("between the rounds", () => {
   it("the first member proposes the next layout soon after the last report", () => {
     const { changes, member, report } = moving(1, "copy");
