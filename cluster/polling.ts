@@ -1,6 +1,6 @@
 /** Polls for a state of the cluster. */
 import { setTimeout as delay } from "node:timers/promises";
-import { type AdminClient, AtollError } from "../src/client/index.js";
+import type { AdminClient } from "../src/client/index.js";
 
 const POLL_MS = 50;
 const LAYOUT_POLL_MS = 100;
@@ -25,13 +25,13 @@ export async function pauseUntilLayout(
 ): Promise<void> {
   const endMs = performance.now() + pauseMs;
   const leftMs = (): number => Math.max(1, Math.ceil(endMs - performance.now()));
-  try {
-    for (let polls = Math.floor(pauseMs / LAYOUT_POLL_MS); polls > 1 && leftMs() > LAYOUT_POLL_MS; polls--) {
-      await delay(LAYOUT_POLL_MS, undefined, { signal });
-      if (await admin.hasLayoutAfter(version, { signal, timeoutMs: leftMs() })) return;
-    }
-  } catch (error) {
-    if (!(error instanceof AtollError)) throw error;
+  while (leftMs() > LAYOUT_POLL_MS) {
+    await delay(LAYOUT_POLL_MS, undefined, { signal });
+    const hasNext = await admin
+      .hasLayoutAfter(version, { signal, timeoutMs: leftMs() })
+      .catch(() => undefined);
+    if (hasNext === true) return;
+    if (hasNext === undefined) break;
   }
   await delay(leftMs(), undefined, { signal });
 }

@@ -1,6 +1,5 @@
 import { describe, expect, it } from "vitest";
 import { movePollMs, pauseUntilLayout, pollUntil } from "../../../cluster/polling.js";
-import { AtollError } from "../../../src/client/index.js";
 
 describe("polling", () => {
   const never = new AbortController().signal;
@@ -44,7 +43,7 @@ describe("the pause between two questions about a move", () => {
     const hasLayoutAfter = async (): Promise<boolean> => {
       asked++;
       setImmediate(() => stop.abort());
-      throw new AtollError({ code: "UNAVAILABLE", reason: undefined, message: "the node is down" });
+      throw new Error("the node is down");
     };
     await expect(pauseUntilLayout({ hasLayoutAfter }, 7, AN_HOUR_MS, stop.signal)).rejects.toThrow(/abort/);
     expect(asked).toBe(1);
