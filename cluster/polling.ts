@@ -14,8 +14,8 @@ export function movePollMs(elapsedMs: number): number {
 }
 
 /**
- * Makes the pause before the next question about a move, and ends it as soon as the node has a later layout than `version`. Each step
- * of a move is a layout, and that question costs next to nothing. If it fails, the pause goes on, and the caller's next question shows why.
+ * Waits for `pauseMs`, or until the node has a later layout than `version`. Each step of a move makes a new layout, and asking for its
+ * version is much cheaper than describing the move. If the node does not answer, the whole pause is taken, and the caller's next call shows why.
  */
 export async function pauseUntilLayout(
   admin: Pick<AdminClient, "hasLayoutAfter">,

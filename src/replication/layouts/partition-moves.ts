@@ -40,10 +40,11 @@ import type { SurvivingWrites } from "../stability/surviving-writes.js";
 import type { Views } from "../stability/views.js";
 import type { LayoutVotes, Propose } from "./layout-votes.js";
 
+/** In each round, a member reports its unfinished partitions, and the leader proposes the next layout if some are ready. */
 const ROUND_MS = 200;
 /**
- * In rounds alone, each step would wait for two of them: that of the member which finishes last, and that of the leader. So a node also looks
- * between the rounds when a step may have ended, and again while it has unfinished partitions, up to so many times.
+ * With rounds alone, a step would wait for the round of the last member to finish, and then for that of the leader. So a node also checks
+ * its partitions `LOOK_MS` after a step may have ended. It repeats that up to `LOOKS_MAX` times while some are unfinished.
  */
 const LOOK_MS = 20;
 const LOOKS_MAX = 8;
@@ -120,7 +121,7 @@ export class PartitionMoves {
   #readyVersion = 0;
   /** When this node was last seen to take operations, on the monotonic clock. It takes none once it is about to leave. */
   #servedAtMs = Number.NEGATIVE_INFINITY;
-  /** When this node first saw each member, on the monotonic clock. Those of its first layout count as known for ever. */
+  /** When this node first saw each member, on the monotonic clock. The members that it started with count as known to all clients. */
   #metAtMs: ReadonlyMap<number, number> = new Map();
   #timer: Timer | undefined;
   #lookTimer: Timer | undefined;
@@ -156,7 +157,7 @@ export class PartitionMoves {
     this.lookSoon();
   }
 
-  /** A step may be finished within a round trip or two, as after a new layout or the last catch-up. */
+  /** Checks the partitions before the next round. Call it when a step is likely to end soon, as after the last copy. */
   lookSoon(): void {
     if (this.#timer === undefined || !this.#isUnderWay) return;
     this.#looksLeft = knob("move-looks", LOOKS_MAX);
