@@ -3,42 +3,28 @@
  *
  *     copy ──▶ both ──▶ leave ──▶ done
  *
- * Each step begins with a layout that says so. A member finds out by itself which partitions it has finished in the present step,
- * and tells all others. One member, the lowest that is alive, makes the next layout for all partitions that are ready. If it
- * dies, the next one does.
+ * Each step begins with a layout that says so. A member finds out by itself which partitions it has finished in the present step
+ * (`step-progress.ts`), and tells all others. One member, the lowest that is alive, makes the next layout for all partitions that are
+ * ready. If it dies, the next one does.
  *
- * - In `copy`, a next replica is finished when it has no backlog, because writes will wait for it. That also holds for one that
- *   stays. A newcomer is not finished while its disk is nearly full: as soon as it counted, its region would refuse values for the partition.
- * - In `both`, a next replica is finished when it has heard enough of the present ones to have every write that was acknowledged
- *   before they knew of this step. Later writes wait for a majority of the next replicas, too. A present replica is finished when a
- *   majority of the next ones has the rows of which no clock tells, and all that it had by then.
- * - In `leave`, a former replica is finished when a majority of the new ones has those rows, and all that it had by then.
- *
- * Members that leave the cluster go when nothing moves any more, they keep no copies of writes for others, they have answered their
- * last operations, and their clients have had the time to hear of a member that stays.
+ * Members that leave the cluster go when nothing moves any more, they keep no copies of writes for others, and their clients
+ * no longer need them (`last-duties.ts`).
  */
-import type { VersionVector } from "../../causality/index.js";
 import { FEATURES, type MovesMessage } from "../../codec/index.js";
-import type { PartitionReplica } from "../../replica/index.js";
 import { knob, type Timer } from "../../runtime/index.js";
 import {
   advanceMoves,
-  groupsOf,
   isMajority,
   type Layout,
   letGo,
   type Move,
   meetsMajority,
 } from "../../topology/index.js";
-import type { PeerClocks } from "../deltas/acks.js";
 import type { Environment } from "../environment.js";
-import type { DiskRoom } from "../gossip/disk-room.js";
 import { failure } from "../operations/failures.js";
-import { RowHandover } from "../stability/row-handover.js";
-import type { Statements } from "../stability/statements.js";
-import type { SurvivingWrites } from "../stability/surviving-writes.js";
-import type { Views } from "../stability/views.js";
-import type { LayoutVotes, Propose } from "./layout-votes.js";
+import { LastDuties } from "./last-duties.js";
+import type { Propose } from "./layout-votes.js";
+import { StepProgress, type StepProgressParts } from "./step-progress.js";
 
 /** In each round, a member reports its unfinished partitions, and the leader proposes the next layout if some are ready. */
 const ROUND_MS = 200;
@@ -66,11 +52,7 @@ const REPEAT_ROUNDS = 10;
 const HURRIED_ROUNDS = 10;
 /** The clocks of more partitions in one turn would hold up requests. */
 const HURRIED_PARTITIONS_MAX = 256;
-/** A member that is about to leave waits for its last operations for so long at most. */
-const LAST_ANSWERS_MS = 30_000;
-/** A client that makes no calls asks for the layout within ten seconds, so it knows a member that has joined this long ago. */
-const KNOWN_TO_CLIENTS_MS = 12_000;
-/** Where nothing moves, such a member names this partition as unfinished while it waits. */
+/** Where nothing moves, a member that may not leave yet names this partition as unfinished. */
 const ANY_PARTITION = 0;
 
 interface Report {
@@ -78,24 +60,7 @@ interface Report {
   readonly unfinished: ReadonlySet<number>;
 }
 
-/** What this node remembers of one partition in its present step. */
-interface Progress {
-  readonly since: number;
-  /** In `copy`, the present replicas whose latest clock this one has reached at some time on their present link. */
-  readonly reached: Set<number>;
-  /** The present replicas that were heard in `both`. */
-  readonly heard: Set<number>;
-  /** What this replica had once it had given its rows. */
-  clock: VersionVector | undefined;
-}
-
-interface Parts {
-  readonly peerClocks: PeerClocks;
-  readonly room: Pick<DiskRoom, "isLow">;
-  readonly statements: Statements;
-  readonly surviving: Pick<SurvivingWrites, "awaits">;
-  readonly views: Views;
-  readonly votes: LayoutVotes;
+interface Parts extends StepProgressParts {
   /** Whether this node has operations in flight. */
   readonly isAnswering: () => boolean;
   /** Fetches what these replicas lack and tells their clocks, ahead of the next round of anti-entropy. */
@@ -106,8 +71,8 @@ export class PartitionMoves {
   readonly #environment: Environment;
   readonly #parts: Parts;
   readonly #reports = new Map<number, Report>();
-  readonly #progress = new Map<number, Progress>();
-  readonly #rowHandover: RowHandover;
+  readonly #progress: StepProgress;
+  readonly #lastDuties: LastDuties;
   #told = "";
   #rounds = 0;
   /** The rounds that have run under the latest layout. */
@@ -119,10 +84,6 @@ export class PartitionMoves {
   #readyAtMs: number | undefined;
   /** The version of the layout then. */
   #readyVersion = 0;
-  /** When this node was last seen to take operations, on the monotonic clock. It takes none once it is about to leave. */
-  #servedAtMs = Number.NEGATIVE_INFINITY;
-  /** When this node first saw each member, on the monotonic clock. The members that it started with count as known to all clients. */
-  #metAtMs: ReadonlyMap<number, number> = new Map();
   #timer: Timer | undefined;
   #lookTimer: Timer | undefined;
   #looksLeft = 0;
@@ -130,11 +91,12 @@ export class PartitionMoves {
   constructor(environment: Environment, parts: Parts) {
     this.#environment = environment;
     this.#parts = parts;
-    this.#rowHandover = new RowHandover(environment);
+    this.#progress = new StepProgress(environment, parts);
+    this.#lastDuties = new LastDuties(environment, parts.isAnswering);
   }
 
   start(): void {
-    this.#meetMembers(Number.NEGATIVE_INFINITY);
+    this.#lastDuties.start();
     this.#timer = this.#environment.timers.every(ROUND_MS, () => this.#round());
   }
 
@@ -142,7 +104,7 @@ export class PartitionMoves {
     this.#timer?.cancel();
     this.#timer = undefined;
     this.#lookTimer?.cancel();
-    this.#rowHandover.clear();
+    this.#progress.clear();
   }
 
   receive(from: number, { unfinished, version }: MovesMessage): void {
@@ -153,7 +115,7 @@ export class PartitionMoves {
   }
 
   layoutChanged(): void {
-    this.#meetMembers(this.#environment.clock.monotonicMs());
+    this.#lastDuties.layoutChanged();
     this.lookSoon();
   }
 
@@ -166,39 +128,16 @@ export class PartitionMoves {
 
   peerDown(peer: number): void {
     this.#reports.delete(peer);
-    for (const { reached } of this.#progress.values()) reached.delete(peer);
+    this.#progress.peerDown(peer);
   }
 
   /** The partitions whose present step this node has not finished. */
   get unfinished(): readonly number[] {
-    const isNeeded = this.#owesLastAnswers() || this.#isAllThatClientsKnow();
+    const isNeeded = this.#lastDuties.areOpen;
     if (isNeeded && this.#moves.length === 0) return [ANY_PARTITION];
     return this.#moves
-      .filter((move) => !this.#isFinished(move) || (isNeeded && move.step === "leave"))
+      .filter((move) => !this.#progress.isFinished(move) || (isNeeded && move.step === "leave"))
       .map(({ partition }) => partition);
-  }
-
-  /** The layout without this node would end its links, and leave the writes in doubt that it has not answered. */
-  #owesLastAnswers(): boolean {
-    const { clock, self, view } = this.#environment;
-    const isInTime = clock.monotonicMs() - this.#servedAtMs < LAST_ANSWERS_MS;
-    return view.isAboutToLeave(self.number) && isInTime && this.#parts.isAnswering();
-  }
-
-  /** If all members that stay are new, a quiet client may know none of them, and would lose the cluster with those that leave. */
-  #isAllThatClientsKnow(): boolean {
-    const { clock, self, view } = this.#environment;
-    if (!view.isAboutToLeave(self.number)) return false;
-    const { leaving = [] } = view.layout;
-    const knownIfBeforeMs = clock.monotonicMs() - knob("known-to-clients-ms", KNOWN_TO_CLIENTS_MS);
-    return this.#metAtMs
-      .entries()
-      .every(([member, atMs]) => leaving.includes(member) || atMs > knownIfBeforeMs);
-  }
-
-  #meetMembers(nowMs: number): void {
-    const { members } = this.#environment.view.layout;
-    this.#metAtMs = new Map(members.map(({ number }) => [number, this.#metAtMs.get(number) ?? nowMs]));
   }
 
   get #moves(): readonly Move[] {
@@ -211,13 +150,11 @@ export class PartitionMoves {
   }
 
   #round(): void {
-    const { clock, self, view } = this.#environment;
-    const { layout } = view;
-    if (!view.isAboutToLeave(self.number)) this.#servedAtMs = clock.monotonicMs();
+    const { layout } = this.#environment.view;
+    this.#lastDuties.tick();
     if (!this.#isUnderWay) {
       this.#progress.clear();
       this.#reports.clear();
-      this.#rowHandover.clear();
       this.#begunAtMs = undefined;
       return;
     }
@@ -364,117 +301,6 @@ export class PartitionMoves {
     if (!awaited.every((member) => isSpared(member) || isFinished(member))) return false;
     if (step === "both" && !meetsMajority(this.#environment.view, present, isFinished)) return false;
     return isMajority(this.#environment.view, replicas, isFinished);
-  }
-
-  /** Whether this node has done its part of the step. */
-  #isFinished(move: Move): boolean {
-    const { self, view } = this.#environment;
-    const { partition, replicas, step } = move;
-    const present = view.layout.replicaSets[partition] ?? [];
-    const [isMoving, isPresent] = [replicas.includes(self.number), present.includes(self.number)];
-    const hasPart = step === "leave" ? isMoving && !isPresent : isMoving || isPresent;
-    if (!hasPart) return true;
-    const replica = this.#environment.replica(partition);
-    if (replica === undefined) return false;
-    if (step === "copy") {
-      if (this.#wouldStayInDoubt(replica)) return false;
-      return !isMoving || (this.#hasCaughtUp(move, replica) && (isPresent || !this.#parts.room.isLow));
-    }
-    if (step === "leave") return this.#isHandedOver(move, replica, present);
-    if (isPresent && this.#awaitsOtherHalf(partition, present)) return false;
-    if (isPresent && !this.#isHandedOver(move, replica, replicas)) return false;
-    if (!isMoving) return true;
-    return replica.doubt === undefined && this.#hasHeardEnough(move, replica.durableClock);
-  }
-
-  /** Before its votes are recalled, the step `both` puts a replica in doubt again. That doubt may last for as long as a peer is away. */
-  #wouldStayInDoubt({ doubt, partition }: PartitionReplica): boolean {
-    const { liveness, view } = this.#environment;
-    if (doubt !== undefined || !this.#parts.votes.mayHaveLostLayouts) return false;
-    return !view.replicaSet(partition).every((member) => liveness.isAlive(member));
-  }
-
-  /** Half of an even set is enough for the step `both`. After a removal, though, acknowledged writes may be left at the other half alone. */
-  #awaitsOtherHalf(partition: number, present: readonly number[]): boolean {
-    const { self, view } = this.#environment;
-    const isAwaited = (member: number): boolean => this.#parts.surviving.awaits(partition, member);
-    return groupsOf(view, present).some(
-      (group) =>
-        group.length % 2 === 0 &&
-        group.includes(self.number) &&
-        2 * group.filter(isAwaited).length >= group.length,
-    );
-  }
-
-  #progressOf({ partition, since }: Move): Progress {
-    const known = this.#progress.get(partition);
-    if (known?.since === since) return known;
-    const progress: Progress = { since, reached: new Set(), heard: new Set(), clock: undefined };
-    this.#progress.set(partition, progress);
-    return progress;
-  }
-
-  /** Whether this next replica has no backlog, neither from an absence nor from the time of its copy. */
-  #hasCaughtUp(move: Move, { clock, doubt }: PartitionReplica): boolean {
-    const { self, view } = this.#environment;
-    const { statements } = this.#parts;
-    if (doubt !== undefined) return false;
-    const present = view.layout.replicaSets[move.partition] ?? [];
-    const { reached } = this.#progressOf(move);
-    for (const member of present) {
-      const told = statements.get(member, move.partition);
-      if (told?.isInDoubt === false && clock.includes(told.clock)) reached.add(member);
-    }
-    return meetsMajority(view, present, (member) => member === self.number || reached.has(member));
-  }
-
-  /**
-   * A present replica counts once it knew of this step, and this node has all that it held then. Of each group, so many have to
-   * count that every write that a majority had acknowledged before is among what they held.
-   */
-  #hasHeardEnough(move: Move, ours: VersionVector): boolean {
-    const { heard } = this.#progressOf(move);
-    const { self, view } = this.#environment;
-    const { statements, views } = this.#parts;
-    const { partition, since } = move;
-    const present = view.layout.replicaSets[partition] ?? [];
-    for (const member of present) {
-      if (member === self.number) heard.add(member);
-      if (heard.has(member)) continue;
-      const statement = statements.get(member, partition);
-      if (statement === undefined || statement.isInDoubt || !ours.includes(statement.clock)) continue;
-      if (views.layoutVersionUnder(member, statement.view) >= since) heard.add(member);
-    }
-    return meetsMajority(this.#environment.view, present, (member) => heard.has(member));
-  }
-
-  /**
-   * Whether a majority of these members has all of this replica. Its rows come first, because its clock may overtake a row before that is given.
-   * A member counts only if it has told its clock in this step, on the present link. One that is away may have lost its disk.
-   */
-  #isHandedOver(move: Move, replica: PartitionReplica, members: readonly number[]): boolean {
-    const { peerClocks, statements, views } = this.#parts;
-    const { partition, since } = move;
-    const progress = this.#progressOf(move);
-    const hasGivenRows = this.#hasGivenRows(move, replica, members);
-    const clock = hasGivenRows ? (progress.clock ?? replica.clock.copy()) : undefined;
-    progress.clock = clock;
-    if (clock === undefined) return false;
-    return isMajority(this.#environment.view, members, (member) => {
-      if (member === this.#environment.self.number) return true;
-      const statement = statements.get(member, partition);
-      if (statement === undefined || views.layoutVersionUnder(member, statement.view) < since) return false;
-      return peerClocks.get(partition, member).includes(clock);
-    });
-  }
-
-  /** @param members who are to have what no clock tells of */
-  #hasGivenRows({ since, step }: Move, replica: PartitionReplica, members: readonly number[]): boolean {
-    const isEnough = (holders: ReadonlySet<number>): boolean =>
-      isMajority(this.#environment.view, members, (member) => holders.has(member));
-    // In `both`, reads and writes take care of the next replicas by themselves.
-    const withLater = step === "leave";
-    return this.#rowHandover.isDone(replica, { since, members, isEnough, withLater });
   }
 }
 

@@ -4,6 +4,7 @@ import type { Mutant } from "../mutant.js";
 const VIEW = "src/topology/layout-view.ts";
 const STEPS = "src/topology/layout-steps.ts";
 const MOVES = "src/replication/layouts/partition-moves.ts";
+const PROGRESS = "src/replication/layouts/step-progress.ts";
 const VOTES = "src/replication/layouts/layout-votes.ts";
 const FENCE = "src/replication/links/layout-fence.ts";
 const HELD = "src/node/held-partitions.ts";
@@ -113,7 +114,7 @@ export const MOVING: readonly Mutant[] = [
     fault: FAULT,
     edits: [
       {
-        file: MOVES,
+        file: PROGRESS,
         find: "    return replica.doubt === undefined && this.#hasHeardEnough(move, replica.durableClock);\n",
         replace:
           "    return replica.doubt === undefined || this.#hasHeardEnough(move, replica.durableClock);\n",
@@ -140,7 +141,7 @@ export const MOVING: readonly Mutant[] = [
     fault: FAULT,
     edits: [
       {
-        file: MOVES,
+        file: PROGRESS,
         find: "      if (views.layoutVersionUnder(member, statement.view) >= since) heard.add(member);\n",
         replace:
           "      if (views.layoutVersionUnder(member, statement.view) <= since + 1e9) heard.add(member);\n",
@@ -180,7 +181,7 @@ export const MOVING: readonly Mutant[] = [
     fault: FAULT,
     edits: [
       {
-        file: MOVES,
+        file: PROGRESS,
         find: "return this.#isHandedOver(move, replica, present);",
         replace: "return this.#isHandedOver(move, replica, present) || replica.doubt === undefined;",
       },
@@ -193,7 +194,7 @@ export const MOVING: readonly Mutant[] = [
     fault: FAULT,
     edits: [
       {
-        file: MOVES,
+        file: PROGRESS,
         find: "return this.#rowHandover.isDone(replica, { since, members, isEnough, withLater });",
         replace: "return replica.partition >= 0 || withLater || isEnough(new Set());",
       },
@@ -239,7 +240,7 @@ export const MOVING: readonly Mutant[] = [
     fault: "copies-changed",
     edits: [
       {
-        file: MOVES,
+        file: PROGRESS,
         find: "    if (!isMoving) return true;\n",
         replace: "    if (isPresent) return true;\n",
       },
@@ -378,7 +379,7 @@ export const MOVING: readonly Mutant[] = [
     why: "little is written during a copy",
     edits: [
       {
-        file: "src/replication/layouts/partition-moves.ts",
+        file: PROGRESS,
         find: "&& clock.includes(told.clock)",
         replace: "&& clock.size >= 0",
       },
@@ -390,7 +391,7 @@ export const MOVING: readonly Mutant[] = [
     why: "a present replica has nothing to fetch",
     edits: [
       {
-        file: "src/replication/layouts/partition-moves.ts",
+        file: PROGRESS,
         find: "return !isMoving || (this",
         replace: "return isPresent || (this",
       },
@@ -402,7 +403,7 @@ export const MOVING: readonly Mutant[] = [
     why: "each half of an even set has all acknowledged writes",
     edits: [
       {
-        file: "src/replication/layouts/partition-moves.ts",
+        file: PROGRESS,
         find: "group.length % 2 === 0 &&",
         replace: "group.length === 0 &&",
       },
@@ -450,7 +451,7 @@ export const MOVING: readonly Mutant[] = [
     why: "a replica that serves goes on serving in the next step",
     edits: [
       {
-        file: "src/replication/layouts/partition-moves.ts",
+        file: PROGRESS,
         find: "!this.#parts.votes.mayHaveLostLayouts",
         replace: "partition >= 0",
       },
@@ -474,7 +475,7 @@ export const MOVING: readonly Mutant[] = [
     why: "a newcomer that has caught up stays so",
     edits: [
       {
-        file: "src/replication/layouts/partition-moves.ts",
+        file: PROGRESS,
         find: "reached.delete(peer)",
         replace: "reached.delete(-peer)",
       },
@@ -486,7 +487,7 @@ export const MOVING: readonly Mutant[] = [
     why: "a row stays ahead until it is given",
     edits: [
       {
-        file: "src/replication/layouts/partition-moves.ts",
+        file: PROGRESS,
         find: "progress.clock = clock;",
         replace: "progress.clock ??= replica.clock.copy();",
       },
@@ -558,7 +559,7 @@ export const MOVING: readonly Mutant[] = [
     why: "the next replicas fetch by themselves what a clock covers",
     edits: [
       {
-        file: "src/replication/layouts/partition-moves.ts",
+        file: PROGRESS,
         find: "!this.#isHandedOver(move, replica, replicas)",
         replace: "!this.#hasGivenRows(move, replica, replicas)",
       },
@@ -1219,7 +1220,7 @@ export const MOVING: readonly Mutant[] = [
     why: "a member that takes no more operations has none in flight",
     edits: [
       {
-        file: "src/replication/layouts/partition-moves.ts",
+        file: MOVES,
         find: ' || (isNeeded && move.step === "leave")',
         replace: "",
       },
@@ -1231,7 +1232,7 @@ export const MOVING: readonly Mutant[] = [
     why: "nobody needs to wait for a member without data",
     edits: [
       {
-        file: "src/replication/layouts/partition-moves.ts",
+        file: MOVES,
         find: " && leaving.every(isFinished)",
         replace: "",
       },
@@ -2121,9 +2122,9 @@ export const MOVING: readonly Mutant[] = [
     why: "a member that has handed everything over is needed by nobody",
     edits: [
       {
-        file: "src/replication/layouts/partition-moves.ts",
+        file: "src/replication/layouts/last-duties.ts",
         find: " || this.#isAllThatClientsKnow()",
-        replace: " || (this.#isAllThatClientsKnow() && this.#looksLeft < 0)",
+        replace: " || (this.#isAllThatClientsKnow() && this.#metAtMs.size < 0)",
       },
     ],
   },

@@ -221,7 +221,7 @@ export const REMOVING: readonly Mutant[] = [
     why: "a replica has what it was last known to have",
     edits: [
       {
-        file: "src/replication/layouts/partition-moves.ts",
+        file: "src/replication/layouts/step-progress.ts",
         find: "      if (statement === undefined || views.layoutVersionUnder(member, statement.view) < since) return false;\n",
         replace: "",
       },
