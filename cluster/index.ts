@@ -7,7 +7,7 @@ export type { Narrator } from "./demo/index.js";
 export type { DrillKind, DrillOptions, DrillReport } from "./drill/index.js";
 export { findFreeRange } from "./free-ports.js";
 export { type ClusterStatus, LocalCluster, type NodeStatus } from "./local-cluster.js";
-export { movePollMs, pauseUntilLayout } from "./polling.js";
+export { lastVersionUnderWay, movePollMs, pauseUntilLayout } from "./polling.js";
 export { builtPrograms, type Programs } from "./programs.js";
 export { PartialStart, type StartOptions, startCluster } from "./start-cluster.js";
 

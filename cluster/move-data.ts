@@ -7,7 +7,7 @@ import {
   type LayoutReport,
 } from "../src/client/index.js";
 import { ClusterError } from "./cluster-error.js";
-import { movePollMs, pauseUntilLayout } from "./polling.js";
+import { lastVersionUnderWay, movePollMs, pauseUntilLayout } from "./polling.js";
 
 /** A move is given up when no step has ended and no row has arrived for so long. */
 const STILL_MS = 120_000;
@@ -55,11 +55,11 @@ export async function moveData(
     let left = Number.POSITIVE_INFINITY;
     const fetched = new Map<string, number>();
     const begunAtMs = performance.now();
-    let seenVersion = version + 1;
+    let underWayVersion = version + 1;
     for (let changedAtMs = begunAtMs; left > 0;) {
-      await pauseUntilLayout(admin, seenVersion, movePollMs(performance.now() - begunAtMs), signal);
+      await pauseUntilLayout(admin, underWayVersion, movePollMs(performance.now() - begunAtMs), signal);
       const layout = await lookAtMove(admin, signal);
-      seenVersion = layout.version;
+      underWayVersion = lastVersionUnderWay(layout);
       const { both, copy, leave } = layout.moving;
       // Each partition has three steps before it, and each member that leaves has one.
       const leaving = layout.members.filter(({ isLeaving }) => isLeaving).length;

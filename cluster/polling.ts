@@ -1,6 +1,6 @@
 /** Polls for a state of the cluster. */
 import { setTimeout as delay } from "node:timers/promises";
-import type { AdminClient } from "../src/client/index.js";
+import type { AdminClient, LayoutReport } from "../src/client/index.js";
 
 const POLL_MS = 50;
 const LAYOUT_POLL_MS = 100;
@@ -14,8 +14,17 @@ export function movePollMs(elapsedMs: number): number {
 }
 
 /**
- * Waits for `pauseMs`, or until the node has a later layout than `version`. Each step of a move makes a new layout, and asking for its
- * version is much cheaper than describing the move. If the node does not answer, the whole pause is taken, and the caller's next call shows why.
+ * The last version under which a move is sure to be under way, unless it is aborted, because each step takes a layout of its own. All members are
+ * busy right after a layout, so a command that waits for the end describes the move out of turn only after that version.
+ */
+export function lastVersionUnderWay({ moving, version }: Pick<LayoutReport, "moving" | "version">): number {
+  if (moving.copy > 0) return version + 2;
+  return moving.both > 0 ? version + 1 : version;
+}
+
+/**
+ * Waits for `pauseMs`, or until the node has a later layout than `version`. Asking for the version is much cheaper than describing the move.
+ * If the node does not answer, the whole pause is taken, and the caller's next call shows why.
  */
 export async function pauseUntilLayout(
   admin: Pick<AdminClient, "hasLayoutAfter">,

@@ -452,7 +452,7 @@ async function moved(
   { asked, planned, shares, version }: Begun & { readonly asked: AskedNode },
 ): Promise<LastLook> {
   // The other commands of an operator start sooner without the code of local clusters.
-  const { movePollMs, pauseUntilLayout } = await import("../../../cluster/index.js");
+  const { lastVersionUnderWay, movePollMs, pauseUntilLayout } = await import("../../../cluster/index.js");
   let total = 0;
   let last: LayoutReport | undefined;
   let moves = planned?.moves;
@@ -461,7 +461,11 @@ async function moved(
   const begunAtMs = performance.now();
   let lineAtMs = begunAtMs;
   const pauseAWhile = (): Promise<void> =>
-    pauseUntilLayout(admin, last?.version ?? version, movePollMs(performance.now() - begunAtMs));
+    pauseUntilLayout(
+      admin,
+      last === undefined ? version : lastVersionUnderWay(last),
+      movePollMs(performance.now() - begunAtMs),
+    );
   for (let failures = 0; ; await pauseAWhile()) {
     try {
       last = notOlder(await describe(admin, options), last?.version ?? version);

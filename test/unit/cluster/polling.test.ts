@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { movePollMs, pauseUntilLayout, pollUntil } from "../../../cluster/polling.js";
+import { lastVersionUnderWay, movePollMs, pauseUntilLayout, pollUntil } from "../../../cluster/polling.js";
 
 describe("polling", () => {
   const never = new AbortController().signal;
@@ -49,6 +49,18 @@ describe("the pause between two questions about a move", () => {
     expect(asked).toBe(1);
   });
 });
+
+it.each([
+  { moving: { copy: 1, both: 5, leave: 5 }, last: 9 },
+  { moving: { copy: 0, both: 1, leave: 5 }, last: 8 },
+  { moving: { copy: 0, both: 0, leave: 5 }, last: 7 },
+  { moving: { copy: 0, both: 0, leave: 0 }, last: 7 },
+])(
+  "a move is under way for as many layouts as its slowest partition has steps: $moving",
+  ({ moving, last }) => {
+    expect(lastVersionUnderWay({ moving, version: 7 })).toBe(last);
+  },
+);
 
 it("a move is asked for less often the longer it takes, and at least every two seconds", () => {
   expect([0, 10_000, 30_000, 3_600_000].map(movePollMs)).toEqual([500, 1_000, 2_000, 2_000]);
