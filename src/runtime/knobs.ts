@@ -46,6 +46,7 @@ export const KNOBS = [
   "held-answer-bytes",
   "journal-entries",
   "known-to-clients-ms",
+  "last-step-ms",
   "link-credit-bytes",
   "link-frame-bytes",
   "link-queue-bytes",

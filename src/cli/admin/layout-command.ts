@@ -460,12 +460,11 @@ async function moved(
   let isHeldUp = false;
   const begunAtMs = performance.now();
   let lineAtMs = begunAtMs;
-  const pauseAWhile = (): Promise<void> =>
-    pauseUntilLayout(
-      admin,
-      last === undefined ? version : lastVersionUnderWay(last),
-      movePollMs(performance.now() - begunAtMs),
-    );
+  const pauseAWhile = (): Promise<void> => {
+    // A node that leaves cannot show the end of the move, so the command must not miss its last step.
+    const known = last === undefined || isLeavingIn(last, asked) ? last?.version : lastVersionUnderWay(last);
+    return pauseUntilLayout(admin, known ?? version, movePollMs(performance.now() - begunAtMs));
+  };
   for (let failures = 0; ; await pauseAWhile()) {
     try {
       last = notOlder(await describe(admin, options), last?.version ?? version);

@@ -1,6 +1,6 @@
 /**
- * What keeps a member in the cluster after it has handed over its data: it answers its last operations, and it stays until its clients
- * have had the time to hear of a member that remains.
+ * What keeps a member in the cluster after it has handed over its data. It answers its last operations, its clients get the time to hear of
+ * a member that stays, and a command that follows the move at this node gets the time to see the last step.
  */
 import { knob } from "../../runtime/index.js";
 import type { Environment } from "../environment.js";
@@ -9,6 +9,8 @@ import type { Environment } from "../environment.js";
 const LAST_ANSWERS_MS = 30_000;
 /** A client that makes no calls asks for the layout within ten seconds, so it knows a member that has joined this long ago. */
 const KNOWN_TO_CLIENTS_MS = 12_000;
+/** A command that follows a move asks for a new layout ten times a second. */
+const LAST_STEP_MS = 1_000;
 
 export class LastDuties {
   readonly #environment: Environment;
@@ -17,6 +19,8 @@ export class LastDuties {
   #servedAtMs = Number.NEGATIVE_INFINITY;
   /** When this node first saw each member, on the monotonic clock. The members that it started with count as known to all clients. */
   #metAtMs: ReadonlyMap<number, number> = new Map();
+  /** Since when this node is about to leave and all partitions are taken over, on the monotonic clock. */
+  #lastStepAtMs: number | undefined;
 
   /** @param isAnswering whether this node has operations in flight */
   constructor(environment: Environment, isAnswering: () => boolean) {
@@ -29,7 +33,11 @@ export class LastDuties {
   }
 
   layoutChanged(): void {
-    this.#meetMembers(this.#environment.clock.monotonicMs());
+    const { clock, self, view } = this.#environment;
+    const { moves = [] } = view.layout;
+    this.#meetMembers(clock.monotonicMs());
+    const isLastStep = view.isAboutToLeave(self.number) && moves.every(({ step }) => step === "leave");
+    this.#lastStepAtMs = isLastStep ? (this.#lastStepAtMs ?? clock.monotonicMs()) : undefined;
   }
 
   /** Call it several times a second. The wait for the last answers counts from the last call at which the node took operations. */
@@ -40,7 +48,7 @@ export class LastDuties {
 
   /** Whether this node is about to leave, and may not go yet. */
   get areOpen(): boolean {
-    return this.#owesLastAnswers() || this.#isAllThatClientsKnow();
+    return this.#owesLastAnswers() || this.#isAllThatClientsKnow() || this.#showsLastStep();
   }
 
   /** The layout without this node would end its links, and leave the writes in doubt that it has not answered. */
@@ -59,6 +67,12 @@ export class LastDuties {
     return this.#metAtMs
       .entries()
       .every(([member, atMs]) => leaving.includes(member) || atMs > knownIfBeforeMs);
+  }
+
+  /** A command that reaches no other member, as through a tunnel, would take the end of this node for a crash if it had not seen the last step. */
+  #showsLastStep(): boolean {
+    if (this.#lastStepAtMs === undefined) return false;
+    return this.#environment.clock.monotonicMs() - this.#lastStepAtMs < knob("last-step-ms", LAST_STEP_MS);
   }
 
   #meetMembers(nowMs: number): void {

@@ -53,6 +53,7 @@ const SMALL: Readonly<Record<Knob, readonly [number, ...number[]]>> = {
   "held-answer-bytes": [0, 2_000],
   "journal-entries": [10, 200],
   "known-to-clients-ms": [0],
+  "last-step-ms": [0],
   "link-credit-bytes": [1_024, 16_384],
   "link-frame-bytes": [1, 300],
   "link-queue-bytes": [400, 4_000],

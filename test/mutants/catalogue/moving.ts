@@ -2129,6 +2129,30 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "leaves-before-its-last-step-is-seen",
+    rule: "25",
+    why: "nobody watches a member that leaves",
+    edits: [
+      {
+        file: "src/replication/layouts/last-duties.ts",
+        find: "isLastStep ? (this.#lastStepAtMs ?? clock.monotonicMs())",
+        replace: "isLastStep ? this.#lastStepAtMs",
+      },
+    ],
+  },
+  {
+    name: "command-skips-the-last-step",
+    rule: "25",
+    why: "only the end of a move is worth a look",
+    edits: [
+      {
+        file: "src/cli/admin/layout-command.ts",
+        find: "last === undefined || isLeavingIn(last, asked) ? last?.version",
+        replace: "last === undefined ? version",
+      },
+    ],
+  },
+  {
     name: "aborted-newcomer-counts-as-an-ack",
     rule: "25",
     why: "a member that has acknowledged a write, and is not being filled, keeps the write",

@@ -243,6 +243,20 @@ export function nodeThatFallsSilent(
   );
 }
 
+/** This is n1, which leaves. Each question for a later layout lets the move take a step, and the node ends with the last one. */
+export function nodeThatLeavesQuickly(moving: Layout): Promise<string> {
+  let layout = moving;
+  const describe = () =>
+    layout.members.some(({ nodeId }) => nodeId === "n1")
+      ? describeLayout({ layout, status: () => ({ peers }) as never }, "n1", new Map())
+      : undefined;
+  const peers = moving.members.map(({ nodeId }) => ({ nodeId, isAlive: true }));
+  return nodeWithLayout("n1", describe, undefined, undefined, (knownVersion) => {
+    if (knownVersion > 0) layout = advanceMoves(layout, () => true) ?? layout;
+    return layout.version > knownVersion ? {} : undefined;
+  });
+}
+
 /** This is n2 of that cluster, or a node with the same id in the cluster that is named. */
 export function nodeThatStays(hasOtherLeft: boolean, clusterId = ""): Promise<string> {
   return nodeWithLayout(
@@ -260,13 +274,15 @@ async function nodeWithLayout(
   describe: () => admin.DescribeLayoutResponse | undefined,
   refusalOf: (change: admin.ChangeLayoutRequest__Output) => Partial<ServiceError> | null = () => null,
   versionAfter = (): number => 5,
-  forClients = (): kv.Layout => ({}),
+  forClients = (_knownVersion: number): kv.Layout | undefined => ({}),
   remove: (nodeId: string) => Partial<ServiceError> | null = () => ({ code: status.UNIMPLEMENTED }),
 ): Promise<string> {
   const server = new Server();
   server.addService(kvService, {
-    GetLayout: (_call: unknown, done: sendUnaryData<kv.GetLayoutResponse>) =>
-      done(null, { layout: forClients() }),
+    GetLayout: (
+      { request }: { readonly request: kv.GetLayoutRequest__Output },
+      done: sendUnaryData<kv.GetLayoutResponse>,
+    ) => done(null, { layout: forClients(Number(request.knownVersion)) ?? null }),
   });
   server.addService(adminService, {
     GetStatus: (_call: unknown, done: sendUnaryData<admin.GetStatusResponse>) =>

@@ -21,6 +21,7 @@ import {
   nodeThatGoesThrough,
   nodeThatHasHeard,
   nodeThatKeepsPlans,
+  nodeThatLeavesQuickly,
   nodeThatStays,
   nodeThatTakesPlans,
 } from "../../cluster/ended-change.js";
@@ -185,6 +186,14 @@ it("the silence of a node is a success only if it was to leave, and was not seen
   // That node has said so only in its last moments, and the line would advise to give n2 up.
   expect(count("waits for n2")).toBe(0);
   expect(shown).not.toHaveBeenCalled();
+});
+
+it("sees the last step at a node that leaves, however quickly the steps follow each other", async () => {
+  const said = vi.spyOn(process.stderr, "write").mockReturnValue(true);
+  onTestFinished(() => void vi.restoreAllMocks());
+  const endpoint = await nodeThatLeavesQuickly(applyChange(stageChange(FOUR, { leaving: ["n1"] })));
+  await layoutCommand().parseAsync(["wait", "--endpoint", endpoint], { from: "user" });
+  expect(said.mock.calls.join("")).toContain("was about to leave");
 });
 
 it("waits for changes until the members have agreed, or have said who is missing", () => {

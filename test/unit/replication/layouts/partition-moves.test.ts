@@ -449,8 +449,13 @@ describe("a member that has handed everything over", () => {
     expect(moves.unfinished).toEqual([]);
   });
 
-  it("may go at once if an earlier member stays", () => {
-    expect(leavingAfterJoins(2, [1]).moves.unfinished).toEqual([]);
+  it("only shows the last step for a second if an earlier member stays", () => {
+    const { member, moves } = leavingAfterJoins(2, [1]);
+    member.runFor(800);
+    moves.layoutChanged();
+    expect(moves.unfinished).not.toEqual([]);
+    member.runFor(400);
+    expect(moves.unfinished).toEqual([]);
   });
 });
 
