@@ -73,7 +73,7 @@ export function layoutText(layout: LayoutReport, isAll = false): string {
   const risk = riskText(layout);
   const fields = fieldLines([
     ["layout", `${version}, with ${counted(partitionCount, "partition")}`],
-    ["copies", `${next(replicasPerRegion, plannedCopies(layout))} in each region${fewerText(layout)}`],
+    ["copies", `${next(replicasPerRegion, plannedCopies(layout))} in each region${otherCopiesText(layout)}`],
     ["moving", movingText(moving)],
     ...(progress === undefined ? [] : progressFields(progress)),
     ...(maxMbps === 0 ? [] : [["pace", `at most ${wholeNumber(maxMbps)} Mbit/s into each node`] as const]),
@@ -195,8 +195,8 @@ function plannedCopies({ plan, replicasPerRegion }: LayoutReport): number {
   return plan?.problem === "" ? plan.replicasPerRegion : replicasPerRegion;
 }
 
-/** Names the regions that have fewer copies than are wanted, or will have once the plan is applied. */
-function fewerText(layout: LayoutReport): string {
+/** Names the regions that have fewer copies than are wanted, or will have once the plan is applied. An abort may also leave more. */
+function otherCopiesText(layout: LayoutReport): string {
   const { members, moving, partitionCount, plan } = layout;
   const planned = new Map(plan?.members.map(({ nodeId, partitions }) => [nodeId, partitions]));
   const held = new Map<string, number>();
@@ -208,14 +208,18 @@ function fewerText(layout: LayoutReport): string {
     .filter(([, count]) => count % partitionCount === 0)
     .map(([region, count]) => `${count / partitionCount} in ${region}`);
   // A moving partition is counted at its former and its next nodes, so only whole multiples of the partitions are copies then.
+  const averageText = ([region, count]: readonly [string, number]): string =>
+    `${Math.floor((count * 100) / partitionCount) / 100} on average in ${region}`;
   const uneven = fewer
     .filter(([, count]) => !isMoving(moving) && count % partitionCount !== 0)
-    .map(([region, count]) => `${Math.floor((count * 100) / partitionCount) / 100} on average in ${region}`);
+    .map(averageText);
+  const more = [...held].filter(([, count]) => !isMoving(moving) && count > wanted).map(averageText);
   const notes = [
-    ...(whole.length === 0 ? [] : [`${whole.join(" and ")}: each copy needs a node of its own`]),
-    ...(uneven.length === 0 ? [] : [uneven.join(" and ")]),
+    ...(whole.length === 0 ? [] : [`only ${whole.join(" and ")}: each copy needs a node of its own`]),
+    ...(uneven.length === 0 ? [] : [`only ${uneven.join(" and ")}`]),
+    ...(more.length === 0 ? [] : [`${more.join(" and ")}, until the next change`]),
   ];
-  return notes.length === 0 ? "" : `, but only ${notes.join("; and only ")}`;
+  return notes.length === 0 ? "" : `, but ${notes.join("; and ")}`;
 }
 
 /** What a change that is under way still has to do. */

@@ -290,7 +290,9 @@ export class NodeHost implements HostedNode {
     if (end.kind === "incarnation-behind") {
       this.#minimumIncarnation = Math.max(this.#minimumIncarnation, end.knownIncarnation + 1);
     }
-    this.#absence = { reason: "NOT_READY", message: end.message };
+    // A node that has left in order does not come back, so it drains until its process ends.
+    const hasLeft = end.kind === "removed" && end.wasEmptied;
+    this.#absence = { reason: hasLeft ? "DRAINING" : "NOT_READY", message: end.message };
   }
 
   #explainFailed(opening: NotOpen): void {

@@ -630,6 +630,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "aborted-newcomer-counts-as-an-ack": fixture("move-aborted-before-the-answer"),
   "leaves-before-its-last-step-is-seen": { file: "test/unit/replication/layouts/partition-moves.test.ts" },
   "command-skips-the-last-step": { file: "test/unit/cli/admin/layout-command.test.ts" },
+  "left-node-recovers": { file: "test/unit/server/host/node-host.test.ts" },
   "leaves-before-clients-know-another": { file: "test/unit/replication/layouts/partition-moves.test.ts" },
   "silent-peer-counts-as-back": fixture("hints-for-a-peer-that-falls-silent-again"),
   "hints-below-the-floor-are-delivered": fixture("hints-below-the-floor-of-a-new-replica"),

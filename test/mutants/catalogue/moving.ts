@@ -2153,6 +2153,18 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "left-node-recovers",
+    rule: "25",
+    why: "a process without a node always waits for the next one",
+    edits: [
+      {
+        file: "src/server/host/node-host.ts",
+        find: 'hasLeft ? "DRAINING" : "NOT_READY"',
+        replace: 'hasLeft && this.#isDraining ? "DRAINING" : "NOT_READY"',
+      },
+    ],
+  },
+  {
     name: "aborted-newcomer-counts-as-an-ack",
     rule: "25",
     why: "a member that has acknowledged a write, and is not being filled, keeps the write",

@@ -235,6 +235,15 @@ it("names a region in which only some partitions lack copies, once nothing moves
   expect(linesOf({ ...uneven, moving: { copy: 36, both: 0, leave: 0 } })[1]).toBe("copies 3 in each region");
 });
 
+it("names a region in which an aborted change has left more copies than are wanted", () => {
+  const members = LAYOUT.members.map((member) => ({ ...member, partitions: member.partitions || 128 }));
+  const aborted = { members, replicasPerRegion: 1 };
+  expect(linesOf(aborted)[1]).toBe(
+    "copies 1 in each region, but 1.5 on average in eu, until the next change",
+  );
+  expect(linesOf({ ...aborted, moving: { copy: 0, both: 0, leave: 9 } })[1]).toBe("copies 1 in each region");
+});
+
 it("says before a plan is applied that a node which is away cannot leave", () => {
   const lineFor = (isAlive: boolean): string | undefined =>
     linesOf(oneOfThreeLeaves(isAlive)).find((line) => line.startsWith("cannot leave"));

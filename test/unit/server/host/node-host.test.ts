@@ -231,6 +231,14 @@ describe("NodeHost", () => {
     ]);
   });
 
+  it("goes on draining once a node has left, because nothing recovers any more", async () => {
+    await host.start();
+    nodes.last.end({ kind: "removed", message: "REMOVED 2", wasEmptied: true });
+    await vi.advanceTimersByTimeAsync(0);
+    expect(host.status().state).toBe("DRAINING");
+    expect(outcome()).toMatchObject({ reason: "DRAINING" });
+  });
+
   it.each(["rows_lost", "sole_copies_damaged"])("does not let it leave in silence after %s", async (name) => {
     await host.start();
     nodes.last.counts = { [name]: 1 };
