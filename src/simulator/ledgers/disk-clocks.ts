@@ -80,6 +80,8 @@ export class DiskClocks {
   readonly #aheadAt = new Map<string, Set<number>>();
   /** By partition and dot, the nodes that had a row with it while their clock had no entry of its actor. */
   readonly #withoutEntryAt = new Map<string, Set<number>>();
+  /** By partition and dot, the writes that the cluster had given up as lost, and that came back with an older image of a disk. */
+  readonly #returned = new Set<string>();
   /** By node and member, the newest incarnation of the member that is on the node's disk. */
   readonly #learned = new Map<string, number>();
   /** Of the newest layout that any node has stored. Undefined until the first one has changed. */
@@ -198,6 +200,7 @@ export class DiskClocks {
       const bytes = read(key);
       const record = bytes && openUnlessDamaged(key, bytes, readPartition);
       const disk = this.#disk(node, partition);
+      if (disk !== undefined && record !== undefined) this.#noteReturned(partition, disk, record.clock);
       if (disk !== undefined) disk.last = undefined;
       if (record !== undefined) this.#addRecord(node, partition, record);
       this.doubts.found(node, partition, this.#disk(node, partition)?.last);
@@ -337,6 +340,7 @@ export class DiskClocks {
     const clock = this.#disk(node, partition)?.last?.clock;
     if (clock?.covers(actor, counter) !== true) return false;
     const name = nameOfDot(partition, { actor, counter });
+    if (this.#returned.has(name)) return false;
     const copied = clock.counterOf(actor) === 0 ? this.#withoutEntryAt.get(name) : undefined;
     if ([...(this.#aheadAt.get(name) ?? []), ...(copied ?? [])].some((other) => other !== node)) return false;
     return ![...this.#disksOf(partition)].some(
@@ -419,6 +423,16 @@ export class DiskClocks {
     return last?.clock.includes(heldAtLoss) === true ? undefined : heldAtLoss;
   }
 
+  /** Notes the dots that a disk has at a start and lacked when its node last ran, if a replica has closed their actor without them. */
+  #noteReturned(partition: number, { heldAtLoss, last }: Disk, found: VersionVector): void {
+    if (heldAtLoss === undefined || last === undefined) return;
+    for (const { actor, counter } of found.dots) {
+      if (![...this.#disksOf(partition)].some(({ clock }) => clock.isClosed(actor))) continue;
+      for (let lost = last.clock.counterOf(actor) + 1; lost <= counter; lost++)
+        this.#returned.add(nameOfDot(partition, { actor, counter: lost }));
+    }
+  }
+
   #disk(node: number, partition: number): Disk | undefined {
     return this.#disks.get(partition)?.get(node);
   }
@@ -469,6 +483,8 @@ export class DiskClocks {
     atMs: number,
   ): void {
     if (this.#lost.has(node)) return;
+    // A copy takes over the gaps of a rotten log, and the new replica raises its floor when it finds them.
+    if (this.isAnyLost && this.#originals.get(partition)?.includes(node) === false) return;
     for (const { actor, counter } of now.floor.dots)
       if (counter > last.floor.counterOf(actor))
         for (const { node: other, clock, filledAtMs } of this.#memberDisksOf(partition))
