@@ -631,6 +631,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "leaves-before-its-last-step-is-seen": { file: "test/unit/replication/layouts/partition-moves.test.ts" },
   "command-skips-the-last-step": { file: "test/unit/cli/admin/layout-command.test.ts" },
   "left-node-recovers": { file: "test/unit/server/host/node-host.test.ts" },
+  "young-generation-unbounded": { file: "test/unit/cli/start/collector.test.ts" },
   "leaves-before-clients-know-another": { file: "test/unit/replication/layouts/partition-moves.test.ts" },
   "silent-peer-counts-as-back": fixture("hints-for-a-peer-that-falls-silent-again"),
   "hints-below-the-floor-are-delivered": fixture("hints-below-the-floor-of-a-new-replica"),

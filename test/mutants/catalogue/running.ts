@@ -297,6 +297,12 @@ export const RUNNING: readonly Mutant[] = [
     edits: [{ file: "src/wire/message-types.ts", find: "skipUtf8Validation(this.#root);", replace: "" }],
   },
   {
+    name: "young-generation-unbounded",
+    rule: "memory",
+    why: "V8 knows best how large the young generation should be",
+    edits: [{ file: "src/cli/start/collector.ts", find: "isEnough ? 1 : 2", replace: "isEnough ? 2 : 1" }],
+  },
+  {
     name: "histogram-in-pieces",
     rule: "metrics",
     why: "the order of the lines does not matter to a scraper",
