@@ -2,6 +2,7 @@
 
 import { type Layout, viewOf } from "../../topology/index.js";
 import type { RunningNode } from "../cluster/cluster-processes.js";
+import { layoutOn } from "../ledgers/disk-layouts.js";
 import type { PlannedFault } from "../plan/plan.js";
 import { cutOff, type FaultKind, type FaultStage, nodeOf } from "./fault.js";
 import { coresOf } from "./host-faults.js";
@@ -67,7 +68,9 @@ function bootBehind(stage: FaultStage, fault: PlannedFault): void {
 /** A machine boots with a clock that is grossly wrong, and its node starts before the time is set (rule 21). */
 function bootFarOff(stage: FaultStage, fault: PlannedFault): void {
   const node = nodeOf(stage, fault.node);
-  if (stage.nodes.some(({ api }) => hasTooFewClocks(api.layout))) return;
+  // A node that is down may be the only one with the latest layout.
+  const layouts = stage.nodes.flatMap(({ api, host }) => [api.layout, layoutOn(host.disk) ?? api.layout]);
+  if (layouts.some(hasTooFewClocks)) return;
   if (!reboot(stage, node)) return;
   stage.fired(fault);
   let stepMs = FAR_OFF_MS[Math.floor(fault.amount * FAR_OFF_MS.length)] ?? HOUR_MS;
