@@ -18,3 +18,8 @@ it.each(RANGES)(
     if (seeds.length === SEEDS_A_TEST) expect(bound.size).toBe(KINDS_OF_CLIENTS);
   },
 );
+
+it("a session outlives a full sync that begins again at a source which has forgotten fewer actors", () => {
+  // A bundler may add a suffix to the name of the client.
+  expect(runDisaster(104_093).join()).toContain("Sessions");
+});

@@ -263,7 +263,8 @@ export class CatchUpSession {
     progress.target ??= page.target;
     // The floor of another source, or one that was cut since, may be higher. Ours has to be above all that was skipped, whoever skipped it.
     if (after === undefined || progress.floor === undefined) {
-      progress.forgotten = undefined;
+      // The last counters of an earlier attempt still hold, unless this floor closes more actors.
+      if (progress.floor?.includesClosed(page.floor) !== true) progress.forgotten = undefined;
       progress.floor = aboveFloor(progress.floor ?? new VersionVector(), page.floor);
     }
     // All replicas hold the same of a closed actor, so any source that has forgotten the same actors knows their last counters.

@@ -51,6 +51,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "lost-ids-stay-with-the-source": { file: "test/simulation/copied-logs.test.ts" },
   "gap-loses-no-ids": { file: "test/simulation/copied-logs.test.ts" },
   "unreadable-chunk-is-empty": { file: "test/simulation/copied-logs.test.ts" },
+  "second-sync-forgets-last-counters": { file: "test/simulation/disasters.test.ts" },
   "forgotten-actors-not-copied": { file: "test/simulation/copied-logs.test.ts" },
   "last-copy-dropped-with-the-move": { file: "test/simulation/removal-during-moves.test.ts" },
   "handover-to-the-lost-counts": { file: "test/unit/topology/layout-steps.test.ts" },

@@ -330,6 +330,18 @@ export const DOUBTING: readonly Mutant[] = [
     ],
   },
   {
+    name: "second-sync-forgets-last-counters",
+    rule: "8",
+    why: "a full sync that begins again can keep nothing of the first attempt",
+    edits: [
+      {
+        file: "src/replication/catch-up/session.ts",
+        find: "if (progress.floor?.includesClosed(page.floor) !== true) ",
+        replace: "",
+      },
+    ],
+  },
+  {
     name: "full-sync-forgets-last-counters",
     rule: "8",
     why: "only a copy can take over what its source has forgotten",
