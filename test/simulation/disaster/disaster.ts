@@ -125,6 +125,8 @@ class Disaster implements Stage {
     if (this.scene.mayHaveLostIncarnations) return [];
     const bound = this.#clients.filter((client) => client.check() > 0);
     this.#checkAlarms();
+    // A newcomer that has given up may have become a member since, and members that have forgotten their votes wait for its answer.
+    if (!this.#removeAllDead()) return [];
     this.#checkWorking();
     checkLeftovers(this.scene);
     return bound.map((client) => client.constructor.name);
