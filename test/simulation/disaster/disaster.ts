@@ -125,8 +125,8 @@ class Disaster implements Stage {
     if (this.scene.mayHaveLostIncarnations) return [];
     const bound = this.#clients.filter((client) => client.check() > 0);
     this.#checkAlarms();
-    // A newcomer that has given up may have become a member since, and members that have forgotten their votes wait for its answer.
-    if (!this.#removeAllDead()) return [];
+    // A late join may have left a member that never started. Members that have forgotten their votes would wait for its answer.
+    this.#removeAllDead();
     this.#checkWorking();
     checkLeftovers(this.scene);
     return bound.map((client) => client.constructor.name);
