@@ -15,7 +15,8 @@ it.each(RANGES)(
   (first, last) => {
     const seeds = Array.from({ length: last - first + 1 }, (_, at) => first + at);
     const bound = new Set(seeds.flatMap((seed) => runDisaster(seed)));
-    if (seeds.length === SEEDS_A_TEST) expect(bound.size).toBe(KINDS_OF_CLIENTS);
+    // The usual seeds must exercise each kind of client. Twenty others may miss one by chance.
+    if (process.env.DISASTER_SEEDS === undefined) expect(bound.size).toBe(KINDS_OF_CLIENTS);
   },
 );
 
