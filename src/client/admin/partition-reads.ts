@@ -2,7 +2,7 @@
  * Reads whole partitions for a backup, each from one of its replicas, and from the next one when that fails. Another region may lack
  * writes of the own one, so it serves only if the own one cannot.
  */
-import { setTimeout as pause } from "node:timers/promises";
+import { setTimeout as sleep } from "node:timers/promises";
 import { connectivityState, type CallOptions as GrpcCallOptions } from "@grpc/grpc-js";
 import { AdminServiceClient, type admin, adminService } from "../../wire/index.js";
 import { firstPageError, PageStream } from "../calls/page-stream.js";
@@ -75,20 +75,28 @@ const CONNECT_MS = 1_000;
 
 type ReadTerms = Pick<ConnectOptions, "tls"> & SignInOptions;
 type AdminStub = InstanceType<typeof AdminServiceClient>;
+/** Waits between two rounds of a read, and rejects if the signal comes first. */
+type Pause = (ms: number, signal: AbortSignal) => Promise<void>;
 
 export class PartitionReads {
   readonly #view: ClusterView;
   readonly #terms: ReadTerms;
   readonly #ownExpiry: OwnExpiry;
+  readonly #pause: Pause;
   readonly #stubs = new Map<NodeHandle, AdminStub>();
   /** The nodes whose latest read has timed out. One whose disk hangs would otherwise cost a timeout for each of its partitions. */
   readonly #silent = new WeakSet<NodeHandle>();
   /** The wait for the first connection to each node. All reads share it, so a frozen node is waited for once. */
   readonly #dialled = new Map<NodeHandle, Promise<void>>();
 
-  constructor(view: ClusterView, terms: ReadTerms) {
+  constructor(
+    view: ClusterView,
+    terms: ReadTerms,
+    pause: Pause = (ms, signal) => sleep(ms, undefined, { signal }),
+  ) {
     this.#view = view;
     this.#terms = terms;
+    this.#pause = pause;
     this.#ownExpiry = ownExpiryOf(terms.tls);
   }
 
@@ -133,11 +141,11 @@ export class PartitionReads {
       }
       if (earlierCount > 0 && earlierCount === replicas.length) throw withoutBackups(partition, replicas);
       if (!mayPass || round >= ROUNDS_MAX) throw failure ?? noReplica(partition);
-      await pause(Math.min(PAUSE_MS_MAX, PAUSE_MS_MIN * 2 ** round), undefined, {
-        signal: patience.signal,
-      }).catch((thrown) => {
-        throw AtollError.cancelled(thrown);
-      });
+      await this.#pause(Math.min(PAUSE_MS_MAX, PAUSE_MS_MIN * 2 ** round), patience.signal).catch(
+        (thrown) => {
+          throw AtollError.cancelled(thrown);
+        },
+      );
       this.#view.refresh();
     }
   }

@@ -1,7 +1,7 @@
 /** What a backup says when nodes hang up on its certificate. */
 import { promisify } from "node:util";
 import { Server, ServerCredentials } from "@grpc/grpc-js";
-import { expect, it, onTestFinished, vi } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import {
   makeAuthority,
   makeClientCertificate,
@@ -10,8 +10,8 @@ import {
 import { PartitionReads } from "../../../../src/client/admin/partition-reads.js";
 import type { ClusterView } from "../../../../src/client/routing/cluster-view.js";
 
-// The pauses between the rounds of a read would take half a minute.
-vi.mock("node:timers/promises", () => ({ setTimeout: async () => undefined }));
+/** The pauses between the rounds of a read would take half a minute. */
+const NO_PAUSE = async (): Promise<void> => {};
 
 it("names the client's expired certificate as the cause", async () => {
   const authority = await makeAuthority("nodes", 1);
@@ -27,7 +27,7 @@ it("names the client's expired certificate as the cause", async () => {
   const route = { home: { replicas: [node] }, away: [] };
   const view = { clusterId: "", routeTo: () => route, nodeOf: () => node, refresh: () => undefined };
   const tls = { ca, cert: Buffer.from(expired.cert), key: Buffer.from(expired.key) };
-  const reads = new PartitionReads(view as unknown as ClusterView, { tls });
+  const reads = new PartitionReads(view as unknown as ClusterView, { tls }, NO_PAUSE);
   onTestFinished(() => reads.close());
   const sink = { begin: async () => undefined, take: async () => undefined };
   const patience = { timeoutMs: 15_000, signal: new AbortController().signal };
