@@ -51,7 +51,8 @@ service:
   annotations: {}
 
 storage:
-  # It cannot simply be changed later: see "larger volumes" in docs/deploy.md.
+  # It cannot simply be changed later: see "larger volumes" in docs/deploy.md. Beyond half a gigabyte of data, also set
+  # settings.open_tables: see "A large store" in docs/operating.md.
   size: 20Gi
   # The default is the default class of the Kubernetes cluster.
   className: ""

@@ -1,5 +1,8 @@
 import type { Store, StoreError } from "./store.js";
 
+/** The tables of a store that stay open unless its operator says otherwise. Each counts with up to 2 MiB in the resident memory of the node. */
+export const USUAL_OPEN_TABLES = 256;
+
 /** The folder of one node: its store, and its mark. */
 export interface Disk {
   /** Opens the one store of this disk, creating it if this process has seen none there. One whose files are damaged is repaired first. */

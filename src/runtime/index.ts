@@ -10,7 +10,7 @@ import type { Timers } from "./timers.js";
 import type { Transport } from "./transport.js";
 
 export type { Clock } from "./clock.js";
-export type { MarkFile } from "./disk.js";
+export { type MarkFile, USUAL_OPEN_TABLES } from "./disk.js";
 export { LinkedList, NumberMap, young } from "./in-flight.js";
 export { type DrawnKnobs, KNOBS, type Knob, knob, withKnobs } from "./knobs.js";
 export type { Log } from "./log.js";

@@ -23,6 +23,8 @@ interface ClientPortParts extends KvServiceParts, AdminServiceParts {
   readonly credentials: ServerCredentials;
   readonly signIn: SignIn;
   readonly reflection: boolean;
+  /** The tables that the store keeps open. They take files, too. */
+  readonly openTables: number;
   readonly log: Log;
 }
 
@@ -81,7 +83,7 @@ export class ClientPort {
           this.#bound = formatHostPort({ ...address, port });
           this.#sockets = new AcceptedSockets(this.#server);
           this.#unread.countAt(this.#server);
-          boundConnections(this.#server, openFilesMax(), this.#parts.log);
+          boundConnections(this.#server, openFilesMax(), this.#parts.openTables, this.#parts.log);
           resolve(port);
           return;
         }

@@ -5,12 +5,9 @@
 import { readFileSync } from "node:fs";
 import type { Server } from "@grpc/grpc-js";
 import type { Log } from "../runtime/index.js";
-import { listenersOf } from "../runtime/node/index.js";
+import { filesKeptBy, listenersOf } from "../runtime/node/index.js";
 
-/**
- * So many files are kept for the peers, the admin port and the store, or half of the limit if that is less. The store needs few,
- * whatever its `maxOpenFiles`, because LevelDB closes a table once it has mapped it into memory.
- */
+/** So many files are kept for the peers, the admin port and the store, or half if that is less. Those that open tables keep come on top. */
 const RESERVED_FILES = 1_024;
 const WARNING_PAUSE_MS = 60_000;
 
@@ -29,11 +26,17 @@ export function openFilesMax(): number | undefined {
  *
  * @param server it has just been bound
  */
-export function boundConnections(server: Server, openFiles: number | undefined, log: Log): void {
+export function boundConnections(
+  server: Server,
+  openFiles: number | undefined,
+  openTables: number,
+  log: Log,
+): void {
   if (openFiles === undefined) return;
   // A name with several addresses has a listener for each, and Node.js counts their connections apart.
   const listeners = [...listenersOf(server)];
-  const connections = Math.ceil(Math.max(openFiles - RESERVED_FILES, openFiles / 2) / listeners.length);
+  const left = openFiles - filesKeptBy(openTables, openFiles);
+  const connections = Math.ceil(Math.max(left - RESERVED_FILES, left / 2) / listeners.length);
   let quietUntilMs = 0;
   const warn = (): void => {
     if (performance.now() < quietUntilMs) return;

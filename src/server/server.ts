@@ -143,6 +143,7 @@ export class AtollServer {
     this.#disk = new DiskWatch({
       folder: config.dataFolder,
       reserveBytes: config.diskReserveBytes,
+      openTables: config.openTables,
       log,
       looked: ({ state }) => this.#host.setDiskLow(state === "low"),
     });
@@ -289,6 +290,7 @@ export class AtollServer {
         health: this.#health,
         credentials: clientCredentials,
         reflection: config.reflection,
+        openTables: config.openTables,
         log: this.#log,
         audit,
         isSignInRequired: config.auth.isRequired,

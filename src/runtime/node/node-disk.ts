@@ -8,7 +8,7 @@
 import { accessSync, constants, existsSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { Level } from "level";
-import type { Disk, MarkFile, StoreOpened } from "../disk.js";
+import { type Disk, type MarkFile, type StoreOpened, USUAL_OPEN_TABLES } from "../disk.js";
 import type { Log } from "../log.js";
 import { type Store, StoreError } from "../store.js";
 import { copyAside, createDurably, flushFiles } from "./durable-files.js";
@@ -33,6 +33,7 @@ import {
   type StoreNeeds,
   takeBackLost,
 } from "./level/level-needs.js";
+import { levelOptions } from "./level/level-options.js";
 import { checkUnused, compactAll, repairStore } from "./level/level-repair.js";
 import { rewriteSplitKeys } from "./level/level-split-keys.js";
 import { LevelStore } from "./level/level-store.js";
@@ -52,23 +53,6 @@ export function mayStartWithoutFiles(folder: string): boolean {
   return [ACCEPTANCE, REPAIR_MARKER, join("store", "lost")].some((name) => existsSync(join(folder, name)));
 }
 
-/**
- * Sized for several nodes on one machine. Rows are cached above the store, so LevelDB's own cache only has to hold its
- * hot blocks; up to two write buffers are alive at once; open files are mapped into memory, 2 MiB each. Of a put of 100
- * bytes on one replica, compaction takes 25 us with buffers of 4 MiB, 9 with 16 and 6 with 32; doing without compression
- * saves nothing. A read takes as long with a cache of 8 MiB as with one of 16; one of 64 saves a third of it where that
- * holds the whole store, and nothing where the store is four times as large. Each table has a bloom filter of 10 bits a
- * key, which classic-level sets by itself.
- */
-const LEVEL_OPTIONS = {
-  keyEncoding: "buffer",
-  valueEncoding: "buffer",
-  compression: true,
-  cacheSize: 16 * MEBIBYTE,
-  writeBufferSize: 16 * MEBIBYTE,
-  maxOpenFiles: 256,
-};
-
 export class NodeDisk implements Disk {
   readonly #folder: string;
   readonly #storeFolder: string;
@@ -82,6 +66,7 @@ export class NodeDisk implements Disk {
   readonly #lock: FolderLock;
   readonly #history: FolderHistory;
   readonly #log: Log;
+  readonly #openTables: number;
   #busyWith: string | undefined;
   /** What had to be free for the last thing that was tried. */
   #neededBytes = 0;
@@ -92,8 +77,10 @@ export class NodeDisk implements Disk {
    * Nothing is touched until the store is opened or the mark is used.
    *
    * @param history is shared by all tries of this process to open the folder
+   * @param openTables how many tables of the store stay open
    */
-  constructor(folder: string, log: Log, history = new FolderHistory(folder)) {
+  constructor(folder: string, log: Log, history = new FolderHistory(folder), openTables = USUAL_OPEN_TABLES) {
+    this.#openTables = openTables;
     this.#history = history;
     this.#folder = folder;
     this.#log = log;
@@ -352,7 +339,7 @@ export class NodeDisk implements Disk {
     if (found.kind === "none") makeFolder(this.#storeFolder);
     const wasUnchecked = existsSync(this.#uncheckedMarker);
     createDurably(this.#uncheckedMarker);
-    const options = { ...LEVEL_OPTIONS, createIfMissing: found.kind === "none" };
+    const options = { ...levelOptions(this.#openTables), createIfMissing: found.kind === "none" };
     const unblock = blockTextLog(this.#storeFolder, options.createIfMissing);
     const database = new Level<Buffer, Buffer>(this.#storeFolder, options);
     const forgetMarker = (): void => rmSync(this.#uncheckedMarker, { force: true });

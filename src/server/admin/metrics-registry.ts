@@ -88,6 +88,11 @@ export class MetricsRegistry {
       "The part of the store that grows until the node is restarted.",
       () => disk.usage.manifestBytes,
     );
+    this.#gauge(
+      "atoll_store_tables",
+      "The tables of the store. Reads slow down once they exceed open_tables.",
+      () => disk.usage.tables,
+    );
     this.#defineHints();
     this.#gauge(
       "atoll_upgrade_open",

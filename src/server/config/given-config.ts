@@ -15,6 +15,7 @@ type Later = Pick<
   | "isOrdered"
   | "isRejoining"
   | "logWindowMs"
+  | "openTables"
 >;
 
 export interface GivenConfig extends Omit<ServerConfig, keyof Later | "log">, Partial<Later> {
@@ -32,6 +33,7 @@ export function completeConfig(given: GivenConfig): ServerConfig {
     isOrdered: new Map(),
     isRejoining: false,
     logWindowMs: given.requestIdWindowMs,
+    openTables: DEFAULTS.open_tables,
     ...given,
     log: { slowFromMs: DEFAULTS.log.slow_ms, ...given.log },
   };

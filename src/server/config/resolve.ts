@@ -48,6 +48,7 @@ export function resolveConfig(settings: Settings): ServerConfig {
     catchUpBytesPerSecond: (settings.catch_up_mb_per_second ?? DEFAULTS.catch_up_mb_per_second) * 2 ** 20,
     diskReserveBytes: (settings.disk_reserve_mb ?? DEFAULTS.disk_reserve_mb) * 2 ** 20,
     rowCacheBytes: (settings.row_cache_mb ?? DEFAULTS.row_cache_mb) * 2 ** 20,
+    openTables: settings.open_tables ?? DEFAULTS.open_tables,
     conflictLog: conflictLogOf(settings),
     limits: limitsOf(settings, report),
     log: {

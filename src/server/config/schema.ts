@@ -31,6 +31,9 @@ const HIGHEST_HINT_BUDGET_MB = 2 ** 20;
 const HIGHEST_FALLBACK_MB = 1_024;
 const HIGHEST_CATCH_UP_MB_PER_SECOND = 100_000;
 const HIGHEST_DISK_RESERVE_MB = 1_000_000;
+/** LevelDB takes no fewer than 64, and not quite 50,000. */
+const FEWEST_OPEN_TABLES = 64;
+const MOST_OPEN_TABLES = 49_000;
 /** 142,000 years, which is also the longest time to live that a write may ask for. */
 const LONGEST_TTL_MS = 2 ** 52;
 const HIGHEST_CONFLICT_LOG_RECORDS = 1_000_000;
@@ -346,6 +349,11 @@ export const settingsSchema = z.strictObject({
     .optional()
     .describe(
       "Memory for rows that were read or written recently. Each node of a host with `cores` has its own.",
+    ),
+  open_tables: whole(FEWEST_OPEN_TABLES, MOST_OPEN_TABLES)
+    .optional()
+    .describe(
+      "How many tables of its store the node keeps open. A gigabyte has about 500. [A store with more tables](operating.md#a-large-store) is slower to read.",
     ),
   conflict_log_records: whole(1, HIGHEST_CONFLICT_LOG_RECORDS)
     .optional()

@@ -101,6 +101,8 @@ export interface ServerConfig {
   /** With less free space on its disk, the node takes no values. */
   readonly diskReserveBytes: number;
   readonly rowCacheBytes: number;
+  /** How many tables of the store stay open. */
+  readonly openTables: number;
   readonly conflictLog: ConflictLogSettings;
   readonly limits: Limits;
   readonly log: {

@@ -1,6 +1,7 @@
 /**
  * Watches how much room the disk of the data folder has. When little is left, the node refuses writes that would add to it, while
- * deletes, reads and replication go on. A disk that is really full would end the node. It also warns when the MANIFEST calls for a restart.
+ * deletes, reads and replication go on. A disk that is really full would end the node. It also warns when the MANIFEST calls for a restart,
+ * and when the store has outgrown its open tables.
  *
  *     well ──▶ filling: a warning ──▶ low: values are refused ──▶ well again, once there is room
  */
@@ -35,10 +36,18 @@ export interface DiskUsage {
   readonly storeBytes: number;
   /** The part of the store that only a restart frees. */
   readonly manifestBytes: number;
+  readonly tables: number;
   readonly state: "well" | "filling" | "low";
 }
 
-const UNKNOWN: DiskUsage = { totalBytes: 0, freeBytes: 0, storeBytes: 0, manifestBytes: 0, state: "well" };
+const UNKNOWN: DiskUsage = {
+  totalBytes: 0,
+  freeBytes: 0,
+  storeBytes: 0,
+  manifestBytes: 0,
+  tables: 0,
+  state: "well",
+};
 
 /** How a disk is with that much room, if it was `before` until now. */
 export function diskStateOf(
@@ -56,6 +65,7 @@ export function diskStateOf(
 interface DiskWatchParts {
   readonly folder: string;
   readonly reserveBytes: number;
+  readonly openTables: number;
   readonly log: Log;
   /** Called after each look. */
   readonly looked: (usage: DiskUsage) => void;
@@ -67,6 +77,7 @@ export class DiskWatch {
   #timer: NodeJS.Timeout | undefined;
   #usage = UNKNOWN;
   #looking: Promise<void> | undefined;
+  #hasOutgrown = false;
   #isClosed = false;
 
   constructor(parts: DiskWatchParts) {
@@ -112,12 +123,20 @@ export class DiskWatch {
     if (this.#isClosed) return;
     const before = this.#usage.state;
     const state = total === 0 ? "well" : diskStateOf({ free, total }, reserveBytes, before);
-    const { manifestBytes } = this.#store;
+    const { manifestBytes, tables } = this.#store;
     // One that is large at the first look is that of the last process, which the start replaces.
     const wasSmall = this.#usage !== UNKNOWN && this.#usage.manifestBytes <= RESTART_AT_MANIFEST_BYTES;
     if (wasSmall && manifestBytes > RESTART_AT_MANIFEST_BYTES)
       log.warn({ manifestBytes }, "the store's MANIFEST is large, and grows until the node is restarted");
-    this.#usage = { totalBytes: total, freeBytes: total === 0 ? 0 : free, storeBytes, manifestBytes, state };
+    this.#noteTables(tables);
+    this.#usage = {
+      totalBytes: total,
+      freeBytes: total === 0 ? 0 : free,
+      storeBytes,
+      manifestBytes,
+      tables,
+      state,
+    };
     if (state !== before) {
       const said = { freeBytes: free, totalBytes: total };
       if (state === "low")
@@ -126,5 +145,16 @@ export class DiskWatch {
       else log.info(said, "the disk has room again");
     }
     looked(this.#usage);
+  }
+
+  /** Warns once, because the number rises and falls with each compaction. */
+  #noteTables(tables: number): void {
+    const { log, openTables } = this.#parts;
+    if (this.#hasOutgrown || tables <= openTables) return;
+    this.#hasOutgrown = true;
+    log.warn(
+      { tables, openTables },
+      "the store has more tables than the node keeps open, which slows down reads and writes of rows that are not cached: raise open_tables, and restart the node",
+    );
   }
 }

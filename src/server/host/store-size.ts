@@ -4,7 +4,7 @@
  */
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { isManifest } from "../../runtime/node/index.js";
+import { isManifest, isTable } from "../../runtime/node/index.js";
 
 const COUNTS_FOR_MS_MAX = 60_000;
 /** A store of 1 GB has some 500 files, and its size counts for five seconds. */
@@ -15,6 +15,7 @@ export class StoreSize {
   readonly #folder: string;
   #bytes: number | undefined;
   #manifestBytes = 0;
+  #tables = 0;
   #dueAtMs = Number.NEGATIVE_INFINITY;
   #measuring: Promise<void> | undefined;
   #isClosed = false;
@@ -33,6 +34,10 @@ export class StoreSize {
   /** The part of these bytes that lists the tables which came and went since the store was opened. */
   get manifestBytes(): number {
     return this.#manifestBytes;
+  }
+
+  get tables(): number {
+    return this.#tables;
   }
 
   async close(): Promise<void> {
@@ -60,6 +65,7 @@ export class StoreSize {
     await Promise.all(Array.from({ length: FILES_AT_ONCE }, addSizes));
     this.#bytes = sum;
     this.#manifestBytes = manifestSum;
+    this.#tables = files.filter(isTable).length;
     this.#dueAtMs = performance.now() + Math.min(COUNTS_FOR_MS_MAX, files.length * COUNTS_FOR_MS_A_FILE);
     this.#measuring = undefined;
   }

@@ -36,7 +36,9 @@ async function emitted(): Promise<Set<string>> {
     nodeId: "eu-west-1",
     region: "eu-west",
     certificates: { expiresAtMs: 1, authorityEnds: [] },
-    disk: { usage: { totalBytes: 2, freeBytes: 1, storeBytes: 1, manifestBytes: 0, state: "well" } },
+    disk: {
+      usage: { totalBytes: 2, freeBytes: 1, storeBytes: 1, manifestBytes: 0, tables: 0, state: "well" },
+    },
   });
   onTestFinished(() => metrics.close());
   metrics.observe("Get", "ok", 0.001);

@@ -16,7 +16,11 @@ const BYTES_PER_MS = 50_000;
 export const AT_ONCE: Pace = () => Promise.resolve();
 
 export async function tablesIn(folder: string): Promise<string[]> {
-  return (await filesIn(folder)).filter((name) => /^\d+\.(?:ldb|sst)$/.test(name));
+  return (await filesIn(folder)).filter(isTable);
+}
+
+export function isTable(name: string): boolean {
+  return /^\d+\.(?:ldb|sst)$/.test(name);
 }
 
 /**

@@ -10,7 +10,9 @@ it("shows counters from the start, and labels under names that no scrape overwri
     nodeId: "eu-west-1",
     region: "eu-west",
     certificates: undefined,
-    disk: { usage: { totalBytes: 1_000, freeBytes: 10, storeBytes: 500, manifestBytes: 7, state: "low" } },
+    disk: {
+      usage: { totalBytes: 1_000, freeBytes: 10, storeBytes: 500, manifestBytes: 7, tables: 3, state: "low" },
+    },
   });
   onTestFinished(() => metrics.close());
   const lines = (await metrics.text()).split("\n");
@@ -25,6 +27,7 @@ it("shows counters from the start, and labels under names that no scrape overwri
     "atoll_disk_low 1",
     "atoll_store_bytes 500",
     "atoll_store_manifest_bytes 7",
+    "atoll_store_tables 3",
     "atoll_access_list_bytes 2",
     "atoll_access_list_in_use_bytes 2",
     'atoll_replication_lag_seconds_bucket{le="0.025",from_region="us-east",to_region="eu-west"} 2',
@@ -53,7 +56,9 @@ it("tells which peers are cores of its own host, and which links flap", async ()
     nodeId: "web-core-1",
     region: "us-east",
     certificates: undefined,
-    disk: { usage: { totalBytes: 2, freeBytes: 1, storeBytes: 1, manifestBytes: 0, state: "well" } },
+    disk: {
+      usage: { totalBytes: 2, freeBytes: 1, storeBytes: 1, manifestBytes: 0, tables: 0, state: "well" },
+    },
   });
   onTestFinished(() => metrics.close());
   const text = await metrics.text();

@@ -113,6 +113,7 @@ describe("settings", () => {
       maxHintWindowMs: 10800000,
       hintBudgetBytes: 2 ** 30,
       diskReserveBytes: 256 * 2 ** 20,
+      openTables: 256,
       fallbackBytesMax: 2 ** 26,
       catchUpBytesPerSecond: 2 ** 26,
       copiesGiveWay: true,

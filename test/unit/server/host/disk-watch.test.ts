@@ -48,6 +48,7 @@ it("measures the disk and the store, and tells its owner", async () => {
   const watch = new DiskWatch({
     folder,
     reserveBytes: 0,
+    openTables: 256,
     log,
     looked: (usage) => told.push(usage),
   });
@@ -67,7 +68,7 @@ it("warns once of a large MANIFEST that grows, and not of one that a start is ab
   await writeFile(manifest, "");
   const said: string[] = [];
   const log = { ...SILENT, warn: (_fields: object, text: string): void => void said.push(text) };
-  const watch = new DiskWatch({ folder, reserveBytes: 0, log, looked: () => undefined });
+  const watch = new DiskWatch({ folder, reserveBytes: 0, openTables: 256, log, looked: () => undefined });
   onTestFinished(() => watch.close());
   const warningsAt = async (bytes: number): Promise<number> => {
     await truncate(manifest, bytes);
@@ -78,4 +79,23 @@ it("warns once of a large MANIFEST that grows, and not of one that a start is ab
   expect(await warningsAt(100)).toBe(0);
   expect(await warningsAt(4 * GIB + 1)).toBe(1);
   expect(await warningsAt(4 * GIB + 2)).toBe(1);
+});
+
+it("warns once when the store has more tables than stay open", async () => {
+  const folder = await mkdtemp(join(tmpdir(), "atoll-disk-"));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  await mkdir(join(folder, "store"));
+  await writeFile(join(folder, "store", "000009.log"), "");
+  const warned: object[] = [];
+  const log = { ...SILENT, warn: (fields: object): void => void warned.push(fields) };
+  const watch = new DiskWatch({ folder, reserveBytes: 0, openTables: 2, log, looked: () => undefined });
+  onTestFinished(() => watch.close());
+  const warningsAt = [];
+  for (const tables of [1, 2, 3, 4]) {
+    await writeFile(join(folder, "store", `00000${tables}.ldb`), "");
+    await expect.poll(() => watch.look().then(() => watch.usage.tables)).toBe(tables);
+    warningsAt.push(warned.length);
+  }
+  expect(warningsAt).toEqual([0, 0, 1, 1]);
+  expect(warned).toEqual([{ tables: 3, openTables: 2 }]);
 });

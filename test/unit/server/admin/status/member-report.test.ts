@@ -18,7 +18,7 @@ it("tells how far the clock is from the median of the hosts, however many cores 
     node: hosted(node),
     region: "eu",
     version: "1.2.3",
-    disk: { totalBytes: 2, freeBytes: 1, storeBytes: 1, manifestBytes: 0, state: "well" },
+    disk: { totalBytes: 2, freeBytes: 1, storeBytes: 1, manifestBytes: 0, tables: 0, state: "well" },
     certificates: undefined,
     hosts: [],
     auth: { isRequired: false, adminTokenFile: undefined, jwt: undefined },
