@@ -132,6 +132,13 @@ groups:
         annotations:
           summary: "the MANIFEST of {{ $labels.instance }} has {{ $value | humanize1024 }}B, and grows until the node is restarted"
           runbook: docs/alerts.md#atollrestartdue
+      - alert: AtollStoreOutgrown
+        expr: atoll_store_tables > atoll_store_open_tables_max
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "the store of {{ $labels.instance }} has {{ $value }} tables, which is more than the node keeps open"
+          runbook: docs/alerts.md#atollstoreoutgrown
       # A node counts some damage when it starts. If its series is new then, as that of a new pod, `increase` sees no rise.
       - alert: AtollRowsDamaged
         expr: increase(atoll_rows_damaged_total[1h]) > 0 or increase(atoll_stores_repaired_total[1h]) > 0 or (atoll_stores_repaired_total > 0 unless atoll_stores_repaired_total offset 1h)

@@ -4,7 +4,7 @@
  */
 
 import { constants, existsSync } from "node:fs";
-import { access, readFile, stat, statfs } from "node:fs/promises";
+import { access, readdir, readFile, stat, statfs } from "node:fs/promises";
 import { request } from "node:http";
 import { request as requestTls } from "node:https";
 import { connect, isIP } from "node:net";
@@ -15,6 +15,7 @@ import {
   codeOf,
   findNeeds,
   freeBytes,
+  isTable,
   lacksInodes,
   mayStartWithoutFiles,
   refuseBrokenLink,
@@ -40,7 +41,7 @@ import { completeConfig, type GivenConfig } from "./config/given-config.js";
 import type { ServerConfig } from "./config/server-config.js";
 import { readTlsFiles, type TlsFiles } from "./config/tls.js";
 import { answersHealthCheck } from "./host/admin-port.js";
-import { diskStateOf } from "./host/disk-watch.js";
+import { diskStateOf, OUTGROWN } from "./host/disk-watch.js";
 import { unclaimedText } from "./host/founding.js";
 
 export interface Finding {
@@ -66,6 +67,7 @@ export async function preflight(given: GivenConfig): Promise<readonly Finding[]>
   const config = completeConfig(given);
   const parts = [
     folderFinding,
+    tableFindings,
     diskFinding,
     portFindings,
     certificateFindings,
@@ -116,6 +118,20 @@ async function checkFolder({ cluster, dataFolder, isRejoining }: ServerConfig): 
     await unclaimedText(dataFolder);
   }
   if (!isRejoining) await refuseLostStores(dataFolder, [dataFolder], cluster.id);
+}
+
+async function tableFindings({ dataFolder, openTables }: ServerConfig): Promise<readonly Finding[]> {
+  // `folderFinding` reports a store that cannot be read.
+  const files = await readdir(join(dataFolder, "store")).catch((): string[] => []);
+  const tables = files.filter(isTable).length;
+  if (tables <= openTables) return [];
+  return [
+    {
+      subject: "data folder",
+      state: "warning",
+      message: `${tables} tables, ${openTables} open: ${OUTGROWN}`,
+    },
+  ];
 }
 
 async function diskFinding({ dataFolder, diskReserveBytes }: ServerConfig): Promise<Finding> {

@@ -14,9 +14,10 @@ import { tableLines } from "../table.js";
 import { explainStart, readConfig, type StartFlags, startFlags } from "./flags.js";
 
 const HELP = `
-Exits with 1 if there is a problem. It creates and changes nothing. Run it on the host of the node, as the node's user, while the node
-does not run. It does not open the store or ask to join, so only a start shows a folder of another cluster, or a join that the cluster
-refuses. With --json: {findings: [{node, subject, state, message}]}, where state is ok, warning or problem.`;
+Exits with 1 if there is a problem, and with 2 if a setting is wrong. It creates and changes nothing. Run it on the host of the node,
+as the node's user, while the node does not run. It does not open the store or ask to join, so only a start shows a folder of another
+cluster, or a join that the cluster refuses.
+With --json: {findings: [{node, subject, state, message}]}, where state is ok, warning or problem.`;
 
 /** The command, to be added to a program. */
 export function doctorCommand(): Command {

@@ -93,6 +93,11 @@ export class MetricsRegistry {
       "The tables of the store. Reads slow down once they exceed open_tables.",
       () => disk.usage.tables,
     );
+    this.#gauge(
+      "atoll_store_open_tables_max",
+      "The setting open_tables of this node.",
+      () => disk.usage.openTables,
+    );
     this.#defineHints();
     this.#gauge(
       "atoll_upgrade_open",

@@ -82,7 +82,8 @@ function meantPath(text: string): string {
 
 function whole(least: number, most: number) {
   const message = `must be a whole number from ${least} to ${most}`;
-  return z.number().int(message).min(least, message).max(most, message);
+  const error = ({ input }: { input: unknown }) => (input === undefined ? undefined : message);
+  return z.number({ error }).int(message).min(least, message).max(most, message);
 }
 
 const memberSchema = z.strictObject({

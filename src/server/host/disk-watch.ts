@@ -29,6 +29,10 @@ const WELL_AT = 1.25;
 /** The next start takes about 40 seconds to read a MANIFEST of this size. */
 const RESTART_AT_MANIFEST_BYTES = 4 * 1024 ** 3;
 
+export const OUTGROWN =
+  "the store has more tables than the node keeps open, which slows down reads: set open_tables to 625 for each gigabyte that the store will have, " +
+  'and restart the node (see "A large store" in docs/operating.md)';
+
 export interface DiskUsage {
   readonly totalBytes: number;
   readonly freeBytes: number;
@@ -37,6 +41,8 @@ export interface DiskUsage {
   /** The part of the store that only a restart frees. */
   readonly manifestBytes: number;
   readonly tables: number;
+  /** How many of them stay open at most. */
+  readonly openTables: number;
   readonly state: "well" | "filling" | "low";
 }
 
@@ -46,6 +52,7 @@ const UNKNOWN: DiskUsage = {
   storeBytes: 0,
   manifestBytes: 0,
   tables: 0,
+  openTables: 0,
   state: "well",
 };
 
@@ -115,7 +122,7 @@ export class DiskWatch {
   }
 
   async #look(): Promise<void> {
-    const { folder, log, looked, reserveBytes } = this.#parts;
+    const { folder, log, looked, openTables, reserveBytes } = this.#parts;
     const storeBytes = await this.#store.bytes();
     const disk = await statfs(folder);
     const total = disk.blocks * disk.bsize;
@@ -135,6 +142,7 @@ export class DiskWatch {
       storeBytes,
       manifestBytes,
       tables,
+      openTables,
       state,
     };
     if (state !== before) {
@@ -152,9 +160,6 @@ export class DiskWatch {
     const { log, openTables } = this.#parts;
     if (this.#hasOutgrown || tables <= openTables) return;
     this.#hasOutgrown = true;
-    log.warn(
-      { tables, openTables },
-      "the store has more tables than the node keeps open, which slows down reads and writes of rows that are not cached: raise open_tables, and restart the node",
-    );
+    log.warn({ tables, openTables }, OUTGROWN);
   }
 }

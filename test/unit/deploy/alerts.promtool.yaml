@@ -15,6 +15,17 @@ tests:
       - expr: count(ALERTS{alertname="AtollNoTargets",alertstate="firing"})
         eval_time: 18m
         exp_samples: [{ labels: "{}", value: 1 }]
+  - name: each store is held against the open tables of its own node
+    interval: 1m
+    input_series:
+      - { series: 'atoll_store_tables{instance="a"}', values: 900x70 }
+      - { series: 'atoll_store_open_tables_max{instance="a"}', values: 1250x70 }
+      - { series: 'atoll_store_tables{instance="b"}', values: 300x70 }
+      - { series: 'atoll_store_open_tables_max{instance="b"}', values: 256x70 }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="AtollStoreOutgrown",alertstate="firing"})
+        eval_time: 65m
+        exp_samples: [{ labels: '{instance="b"}', value: 1 }]
   - name: partitions whose only node is dead raise alerts at a node that is well itself
     interval: 30s
     input_series:

@@ -37,7 +37,15 @@ async function emitted(): Promise<Set<string>> {
     region: "eu-west",
     certificates: { expiresAtMs: 1, authorityEnds: [] },
     disk: {
-      usage: { totalBytes: 2, freeBytes: 1, storeBytes: 1, manifestBytes: 0, tables: 0, state: "well" },
+      usage: {
+        totalBytes: 2,
+        freeBytes: 1,
+        storeBytes: 1,
+        manifestBytes: 0,
+        tables: 0,
+        openTables: 256,
+        state: "well",
+      },
     },
   });
   onTestFinished(() => metrics.close());

@@ -313,3 +313,13 @@ describe("a host before a node starts there", () => {
     );
   });
 });
+
+it("warns of a store that has more tables than stay open", async () => {
+  const data = await folder();
+  await mkdir(join(data, "store"));
+  for (let table = 1; table <= 65; table++) await writeFile(join(data, "store", `${table}.ldb`), "");
+  const warningsWith = async (open_tables: number) =>
+    (await findingsOf({ data, open_tables })).filter((finding) => finding.includes("open_tables"));
+  expect(await warningsWith(64)).toEqual([expect.stringMatching(/^data folder: 65 tables, 64 open/)]);
+  expect(await warningsWith(65)).toEqual([]);
+});

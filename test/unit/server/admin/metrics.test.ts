@@ -11,7 +11,15 @@ it("shows counters from the start, and labels under names that no scrape overwri
     region: "eu-west",
     certificates: undefined,
     disk: {
-      usage: { totalBytes: 1_000, freeBytes: 10, storeBytes: 500, manifestBytes: 7, tables: 3, state: "low" },
+      usage: {
+        totalBytes: 1_000,
+        freeBytes: 10,
+        storeBytes: 500,
+        manifestBytes: 7,
+        tables: 3,
+        openTables: 64,
+        state: "low",
+      },
     },
   });
   onTestFinished(() => metrics.close());
@@ -28,6 +36,7 @@ it("shows counters from the start, and labels under names that no scrape overwri
     "atoll_store_bytes 500",
     "atoll_store_manifest_bytes 7",
     "atoll_store_tables 3",
+    "atoll_store_open_tables_max 64",
     "atoll_access_list_bytes 2",
     "atoll_access_list_in_use_bytes 2",
     'atoll_replication_lag_seconds_bucket{le="0.025",from_region="us-east",to_region="eu-west"} 2',
@@ -57,7 +66,15 @@ it("tells which peers are cores of its own host, and which links flap", async ()
     region: "us-east",
     certificates: undefined,
     disk: {
-      usage: { totalBytes: 2, freeBytes: 1, storeBytes: 1, manifestBytes: 0, tables: 0, state: "well" },
+      usage: {
+        totalBytes: 2,
+        freeBytes: 1,
+        storeBytes: 1,
+        manifestBytes: 0,
+        tables: 0,
+        openTables: 256,
+        state: "well",
+      },
     },
   });
   onTestFinished(() => metrics.close());

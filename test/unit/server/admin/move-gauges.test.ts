@@ -12,7 +12,15 @@ it("measures a move between scrapes, and has no series for what is unknown", asy
   const first = createLayout({ clusterId: "test", partitionCount: 8, members });
   const node = new FakeNode(first, 0, () => undefined);
   const disk = {
-    usage: { totalBytes: 2, freeBytes: 1, storeBytes: 1, manifestBytes: 0, tables: 0, state: "well" },
+    usage: {
+      totalBytes: 2,
+      freeBytes: 1,
+      storeBytes: 1,
+      manifestBytes: 0,
+      tables: 0,
+      openTables: 256,
+      state: "well",
+    },
   } as const;
   const metrics = new ServerMetrics(hosted(node), {
     nodeId: "n1",

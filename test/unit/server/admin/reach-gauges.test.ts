@@ -18,7 +18,15 @@ async function scrape(layout: Layout, ...away: string[]): Promise<Record<string,
   );
   node.status = () => ({ ...status, peers });
   const disk = {
-    usage: { totalBytes: 2, freeBytes: 1, storeBytes: 1, manifestBytes: 0, tables: 0, state: "well" },
+    usage: {
+      totalBytes: 2,
+      freeBytes: 1,
+      storeBytes: 1,
+      manifestBytes: 0,
+      tables: 0,
+      openTables: 256,
+      state: "well",
+    },
   } as const;
   const metrics = new ServerMetrics(hosted(node), {
     nodeId: "n1",

@@ -443,7 +443,7 @@ describe("sources", () => {
       `${path}: limits.keybytes: unknown setting; did you mean key_bytes?`,
     ]);
     expect(await problemsOfLoading({ environment: { ATOLL_ROW_CACHE_MB: "many" } })).toEqual([
-      "ATOLL_ROW_CACHE_MB: expected number, received string",
+      "ATOLL_ROW_CACHE_MB: must be a whole number from 0 to 65536",
     ]);
     expect(await problemsOfLoading({ flags: { listen: { client: "x" } } })).toEqual([
       "--client: must be host:port, as in 127.0.0.1:7400 or [::1]:7400",

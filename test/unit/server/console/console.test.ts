@@ -40,6 +40,7 @@ function openConsole(copies: readonly ReplicaCopy[] = [], showsKeysToUsersOnly =
     storeBytes: 2 ** 30,
     manifestBytes: 0,
     tables: 0,
+    openTables: 256,
     state: "well",
   } as const;
   const traffic = { operationsPerSecond: 12.4, p50Ms: 1, p99Ms: 20, commitMs: 3 };
