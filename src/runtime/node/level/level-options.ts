@@ -9,11 +9,11 @@ const MAPPED_TABLES_MAX = 1_000;
 const KEPT_FILES_PART_MAX = 1 / 5;
 
 /**
- * The options are sized for several nodes on one machine. Rows are cached above the store, so LevelDB's own cache only has to hold its
- * hot blocks: a read takes as long with 8 MiB as with 16. One of 64 saves a third of it where that holds the whole store, and nothing
- * where the store is four times as large. Up to two write buffers are alive at once. Of a put of 100 bytes on one replica, compaction takes
- * 25 us with buffers of 4 MiB, 9 with 16 and 6 with 32; doing without compression saves nothing. Each table has a bloom filter of 10 bits a
- * key, which classic-level sets by itself.
+ * The options are sized for several nodes on one machine. Rows are cached above the store, so LevelDB's own cache only has to hold its hot
+ * blocks: a read takes as long with 8 MiB as with 16. One of 64 saves a third of it where that holds the whole store, and nothing where
+ * the store is four times as large. Measure that with values that compress: a mapped table's other blocks never enter the cache. Up to two
+ * write buffers are alive at once. Of a put of 100 bytes on one replica, compaction takes 25 us with buffers of 4 MiB, 9 with 16 and 6
+ * with 32; doing without compression saves nothing. Each table has a bloom filter of 10 bits a key, which classic-level sets by itself.
  *
  * @param openTables a read of any other table first opens it, and loads its index and its filter
  */
@@ -22,7 +22,7 @@ export function levelOptions(openTables: number) {
     keyEncoding: "buffer",
     valueEncoding: "buffer",
     compression: true,
-    cacheSize: 8 * MEBIBYTE,
+    cacheSize: 16 * MEBIBYTE,
     writeBufferSize: 16 * MEBIBYTE,
     maxOpenFiles: openTables + OTHER_FILES,
   };
