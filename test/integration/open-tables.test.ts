@@ -51,9 +51,11 @@ it.runIf(process.platform === "linux")("a node keeps as many tables open as it i
   await withNode({ data }, (register) =>
     Promise.all(KEYS.map((key) => register.put(key, randomBytes(SMALLEST_BUFFER_BYTES).toString("base64")))),
   );
-  await splitIntoSmallTables(join(data, "store"));
-  const openWith = (open_tables: number) =>
-    withNode({ data, open_tables }, (register) => tablesOpenAfterReads(data, register));
+  const openWith = async (open_tables: number): Promise<number> => {
+    // What a node has written becomes a table at the next start. That one overlaps all others, and LevelDB would merge them.
+    await splitIntoSmallTables(join(data, "store"));
+    return withNode({ data, open_tables }, (register) => tablesOpenAfterReads(data, register));
+  };
   expect(await openWith(64)).toBeLessThanOrEqual(64);
   expect(await openWith(1_000)).toBeGreaterThan(100);
 });
