@@ -7,7 +7,7 @@ import type { Server } from "@grpc/grpc-js";
 import type { Log } from "../runtime/index.js";
 import { filesKeptBy, listenersOf } from "../runtime/node/index.js";
 
-/** So many files are kept for the peers, the admin port and the store, or half if that is less. Those that open tables keep come on top. */
+/** Of the files that open tables leave, the node keeps this many for the peers, the admin port and the store, or half if that is less. */
 const RESERVED_FILES = 1_024;
 const WARNING_PAUSE_MS = 60_000;
 

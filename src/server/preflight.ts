@@ -4,7 +4,7 @@
  */
 
 import { constants, existsSync } from "node:fs";
-import { access, readdir, readFile, stat, statfs } from "node:fs/promises";
+import { access, readFile, stat, statfs } from "node:fs/promises";
 import { request } from "node:http";
 import { request as requestTls } from "node:https";
 import { connect, isIP } from "node:net";
@@ -15,10 +15,10 @@ import {
   codeOf,
   findNeeds,
   freeBytes,
-  isTable,
   lacksInodes,
   mayStartWithoutFiles,
   refuseBrokenLink,
+  tablesIn,
   withWayOut,
 } from "../runtime/node/index.js";
 import { hostIdOf } from "../topology/index.js";
@@ -41,7 +41,7 @@ import { completeConfig, type GivenConfig } from "./config/given-config.js";
 import type { ServerConfig } from "./config/server-config.js";
 import { readTlsFiles, type TlsFiles } from "./config/tls.js";
 import { answersHealthCheck } from "./host/admin-port.js";
-import { diskStateOf, OUTGROWN } from "./host/disk-watch.js";
+import { diskStateOf, TOO_MANY_TABLES } from "./host/disk-watch.js";
 import { unclaimedText } from "./host/founding.js";
 
 export interface Finding {
@@ -122,14 +122,13 @@ async function checkFolder({ cluster, dataFolder, isRejoining }: ServerConfig): 
 
 async function tableFindings({ dataFolder, openTables }: ServerConfig): Promise<readonly Finding[]> {
   // `folderFinding` reports a store that cannot be read.
-  const files = await readdir(join(dataFolder, "store")).catch((): string[] => []);
-  const tables = files.filter(isTable).length;
+  const tables = (await tablesIn(join(dataFolder, "store")).catch(() => [])).length;
   if (tables <= openTables) return [];
   return [
     {
       subject: "data folder",
       state: "warning",
-      message: `${tables} tables, ${openTables} open: ${OUTGROWN}`,
+      message: `${tables} tables, ${openTables} open: ${TOO_MANY_TABLES}`,
     },
   ];
 }

@@ -13,7 +13,7 @@ export { isManifest } from "./level/level-manifest.js";
 export { findNeeds } from "./level/level-needs.js";
 export { filesKeptBy } from "./level/level-options.js";
 export { LevelStore } from "./level/level-store.js";
-export { isTable } from "./level/level-tables.js";
+export { isTable, tablesIn } from "./level/level-tables.js";
 export { makeFolder, refuseBrokenLink } from "./make-folder.js";
 export { NodeClock } from "./node-clock.js";
 export { mayStartWithoutFiles, NodeDisk } from "./node-disk.js";

@@ -29,7 +29,8 @@ const WELL_AT = 1.25;
 /** The next start takes about 40 seconds to read a MANIFEST of this size. */
 const RESTART_AT_MANIFEST_BYTES = 4 * 1024 ** 3;
 
-export const OUTGROWN =
+/** The log and `atoll doctor` give the same advice. */
+export const TOO_MANY_TABLES =
   "the store has more tables than the node keeps open, which slows down reads: set open_tables to 625 for each gigabyte that the store will have, " +
   'and restart the node (see "A large store" in docs/operating.md)';
 
@@ -160,6 +161,6 @@ export class DiskWatch {
     const { log, openTables } = this.#parts;
     if (this.#hasOutgrown || tables <= openTables) return;
     this.#hasOutgrown = true;
-    log.warn({ tables, openTables }, OUTGROWN);
+    log.warn({ tables, openTables }, TOO_MANY_TABLES);
   }
 }
