@@ -10,7 +10,8 @@
  */
 import { join } from "node:path";
 import { filesIn, readIfThere } from "../store-files.js";
-import { type Manifest, numberOf } from "./level-manifest.js";
+import type { Manifest } from "./level-manifest.js";
+import { isLog, numberOf } from "./level-names.js";
 import { RecordReader } from "./level-records.js";
 
 /** Of a batch: number of its first change u64, number of changes u32. */
@@ -66,8 +67,6 @@ export async function findLogDamage(
 
 /** Oldest first. LevelDB deletes a log once its changes are in a table, so there are few. */
 async function logsIn(folder: string, logNumber: number): Promise<string[]> {
-  const logs = (await filesIn(folder)).filter(
-    (name) => /^\d+\.log$/.test(name) && numberOf(name) >= logNumber,
-  );
+  const logs = (await filesIn(folder)).filter((name) => isLog(name) && numberOf(name) >= logNumber);
   return logs.sort((a, b) => numberOf(a) - numberOf(b));
 }

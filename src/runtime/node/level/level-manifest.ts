@@ -13,6 +13,7 @@ import { join } from "node:path";
 import { replaceDurably } from "../durable-files.js";
 import { bytesOf, filesIn, readIfThere, readInPieces } from "../store-files.js";
 import { LevelCursor } from "./level-cursor.js";
+import { isManifest, isTableOrLog, manifestName, numberOf } from "./level-names.js";
 import { LOG_BLOCK_BYTES, logOf, RecordReader } from "./level-records.js";
 import type { Pace } from "./level-table.js";
 
@@ -65,8 +66,7 @@ export async function findManifest(folder: string, pace?: Pace): Promise<FoundMa
   const names = await filesIn(folder);
   const current = (await readIfThere(join(folder, "CURRENT")))?.toString("latin1");
   // A MANIFEST alone is what a process leaves that ended while it made the store.
-  if (current === undefined && !names.some((name) => /^\d+\.(?:log|ldb|sst)$/.test(name)))
-    return { kind: "none" };
+  if (current === undefined && !names.some(isTableOrLog)) return { kind: "none" };
   const named = current === undefined ? undefined : /^(MANIFEST-\d+)\n$/.exec(current)?.[1];
   const isCurrent = named !== undefined && names.includes(named);
   const name = isCurrent ? named : newestManifest(names);
@@ -85,18 +85,9 @@ function newestManifest(names: readonly string[]): string | undefined {
     .at(-1);
 }
 
-export function isManifest(name: string): boolean {
-  return /^MANIFEST-\d+$/.test(name);
-}
-
 /** A store has more than one MANIFEST only while it is opened. */
 export async function manifestBytes(folder: string): Promise<number> {
   return bytesOf(folder, (await filesIn(folder)).filter(isManifest));
-}
-
-/** Of a table, a log or a MANIFEST. */
-export function numberOf(name: string): number {
-  return Number(/\d+/.exec(name)?.[0]);
 }
 
 /** Undefined when any part of it is damaged. An end that was cut off while it was written says nothing yet. */
@@ -171,7 +162,7 @@ export function writeManifest(folder: string, manifest: Manifest): void {
       ...[sized(smallest), sized(largest)],
     ]),
   ]);
-  const name = `MANIFEST-${String(manifest.nextFile).padStart(6, "0")}`;
+  const name = manifestName(manifest.nextFile);
   replaceDurably(join(folder, name), logOf(record));
   replaceDurably(join(folder, "CURRENT"), `${name}\n`);
 }

@@ -5,7 +5,8 @@
 import { accessSync, constants, existsSync, renameSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { cannotRead, checkReadable, expectFile, filesIn, isMissing, readIfThere } from "../store-files.js";
-import { type FoundManifest, findManifest, numberOf } from "./level-manifest.js";
+import { type FoundManifest, findManifest } from "./level-manifest.js";
+import { isLog, isTable, isTableOrLog, logName, numberOf, tableName } from "./level-names.js";
 import type { Pace } from "./level-table.js";
 
 const FIRST_CURRENT = "MANIFEST-000001\n";
@@ -22,15 +23,15 @@ export interface StoreNeeds {
 export async function findNeeds(folder: string, pace?: Pace): Promise<StoreNeeds> {
   const found = await findManifest(folder, pace);
   const names = await filesIn(folder);
-  for (const name of names) if (/^\d+\.(?:log|ldb|sst)$/.test(name)) checkReadable(join(folder, name));
+  for (const name of names) if (isTableOrLog(name)) checkReadable(join(folder, name));
   checkLock(join(folder, "LOCK"));
   if (found.kind === "missing") return { found, missing: [found.name], hasOthers: true };
   if (found.kind !== "whole") return { found, missing: [], hasOthers: true };
   const { tables, logNumber } = found.manifest;
-  const there = new Set(names.filter((name) => /^\d+\.(?:ldb|sst)$/.test(name)).map(numberOf));
+  const there = new Set(names.filter(isTable).map(numberOf));
   const needed = new Set(tables.map(({ number }) => number));
-  const missing = [...needed].filter((number) => !there.has(number)).map((number) => fileName(number, "ldb"));
-  const log = fileName(logNumber, "log");
+  const missing = [...needed].filter((number) => !there.has(number)).map(tableName);
+  const log = logName(logNumber);
   if (logNumber > 0 && !names.includes(log)) missing.push(log);
   return { found, missing, hasOthers: [...there].some((number) => !needed.has(number)) };
 }
@@ -44,7 +45,7 @@ export async function removeStrayTables(folder: string, needs?: StoreNeeds): Pro
   if (found.kind !== "whole" || !found.isCurrent || missing.length > 0 || !hasOthers) return;
   const needed = new Set(found.manifest.tables.map(({ number }) => number));
   for (const name of await filesIn(folder))
-    if (/^\d+\.(?:ldb|sst)$/.test(name) && !needed.has(numberOf(name))) rmSync(join(folder, name));
+    if (isTable(name) && !needed.has(numberOf(name))) rmSync(join(folder, name));
 }
 
 /**
@@ -55,16 +56,12 @@ export async function removeStrayTables(folder: string, needs?: StoreNeeds): Pro
 export async function removeUnfinishedStore(folder: string): Promise<boolean> {
   const current = join(folder, "CURRENT");
   if ((await readIfThere(current))?.toString("latin1") !== FIRST_CURRENT) return false;
-  const names = (await filesIn(folder)).filter((name) => /^\d+\.(?:log|ldb|sst)$/.test(name));
-  if (names.some((name) => !name.endsWith(".log") || statSync(join(folder, name)).size > 0)) return false;
+  const names = (await filesIn(folder)).filter(isTableOrLog);
+  if (names.some((name) => !isLog(name) || statSync(join(folder, name)).size > 0)) return false;
   // Without CURRENT, a log would look like the rest of a store that is lost.
   for (const name of names) rmSync(join(folder, name));
   rmSync(current);
   return true;
-}
-
-function fileName(number: number, ending: string): string {
-  return `${String(number).padStart(6, "0")}.${ending}`;
 }
 
 /** Without opening it: who closes it loses the lock that its process may have on it. */
@@ -87,7 +84,7 @@ export async function takeBackLost(folder: string, { found, missing }: StoreNeed
       ? found.manifest.logNumber
       : Number.POSITIVE_INFINITY;
   for (const name of await filesIn(join(folder, "lost"))) {
-    const isNeeded = missing.includes(name) || (name.endsWith(".log") && numberOf(name) >= since);
+    const isNeeded = missing.includes(name) || (isLog(name) && numberOf(name) >= since);
     if (isNeeded && !existsSync(join(folder, name)))
       renameSync(join(folder, "lost", name), join(folder, name));
   }

@@ -14,7 +14,8 @@ import { copyAside, setAside } from "../durable-files.js";
 import { bytesOf, filesIn } from "../store-files.js";
 import { BEHIND_ALL_KEYS, compactRange } from "./level-database.js";
 import { toStoreError } from "./level-error.js";
-import { type FoundManifest, type Manifest, numberOf, type Table, writeManifest } from "./level-manifest.js";
+import { type FoundManifest, type Manifest, type Table, writeManifest } from "./level-manifest.js";
+import { numberOf } from "./level-names.js";
 import { isTableIntact, type Span, spanOf } from "./level-table.js";
 import { AT_ONCE, tablesIn } from "./level-tables.js";
 

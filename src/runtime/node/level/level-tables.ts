@@ -3,7 +3,8 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { StoreError } from "../../store.js";
 import { filesIn } from "../store-files.js";
-import { findManifest, numberOf } from "./level-manifest.js";
+import { findManifest } from "./level-manifest.js";
+import { isTable, numberOf } from "./level-names.js";
 import { isTableIntact, type Pace } from "./level-table.js";
 
 const DAY_MS = 24 * 60 * 60 * 1000;
@@ -17,10 +18,6 @@ export const AT_ONCE: Pace = () => Promise.resolve();
 
 export async function tablesIn(folder: string): Promise<string[]> {
   return (await filesIn(folder)).filter(isTable);
-}
-
-export function isTable(name: string): boolean {
-  return /^\d+\.(?:ldb|sst)$/.test(name);
 }
 
 /**

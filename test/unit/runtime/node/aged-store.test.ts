@@ -21,9 +21,9 @@ import {
   findManifest,
   LONG_MANIFEST_BYTES,
   type Manifest,
-  numberOf,
   writeManifest,
 } from "../../../../src/runtime/node/level/level-manifest.js";
+import { numberOf } from "../../../../src/runtime/node/level/level-names.js";
 import { LOG_BLOCK_BYTES, logOf } from "../../../../src/runtime/node/level/level-records.js";
 import { SILENT } from "../../server/server-fixture.js";
 
