@@ -544,6 +544,8 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "time-zone-as-node-reads-it": { file: "test/unit/cli/backup/restoring/restore-time.test.ts" },
   "unseen-node-counts-as-stopped": { file: "test/unit/cluster/local-cluster.test.ts" },
   "renewed-key-is-roots": { file: "test/unit/cli/certs/command.test.ts" },
+  "open-tables-not-passed-on": { file: "test/integration/open-tables.test.ts" },
+  "open-tables-keep-no-files": { file: "test/unit/server/connection-bound.test.ts" },
   "watch-stays-on-flapping-links": { file: "test/simulation/watch-failover.test.ts" },
   "relay-that-flaps": { file: "test/simulation/wrong-mtu.test.ts" },
   "forwarded-over-a-flapping-link": { file: "test/simulation/wrong-mtu.test.ts" },

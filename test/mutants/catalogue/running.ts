@@ -496,4 +496,28 @@ export const RUNNING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "open-tables-not-passed-on",
+    rule: "large stores",
+    why: "the usual number of open tables suits every store",
+    edits: [
+      {
+        file: "src/server/host/node-builder.ts",
+        find: "log, history, config.openTables);",
+        replace: "log, history);",
+      },
+    ],
+  },
+  {
+    name: "open-tables-keep-no-files",
+    rule: "large stores",
+    why: "LevelDB maps every open table, and closes its file",
+    edits: [
+      {
+        file: "src/runtime/node/level/level-options.ts",
+        find: "Math.max(0, openTables - MAPPED_TABLES_MAX)",
+        replace: "Math.max(0, Math.min(openTables, MAPPED_TABLES_MAX) - MAPPED_TABLES_MAX)",
+      },
+    ],
+  },
 ];
