@@ -39,13 +39,25 @@ const ALL_SUITES = {
   hookTimeout: 120_000,
 };
 
+/**
+ * V8 would mark the whole heap each time that 64 MB of buffers have piled up, which takes a seventh of the time of simulations with many rows.
+ * Node.js does not start with an option that it does not know, and later versions may lack the second one.
+ */
+const FEW_FULL_COLLECTIONS = [
+  "--initial-old-space-size=512",
+  ...(process.versions.node.startsWith("26.") ? ["--external-memory-accounted-in-global-limit"] : []),
+  "--heap-growing-percent=500",
+];
+
 const IN_ONE_PROCESS = {
   ...ALL_SUITES,
-  execArgv: [...BUSY_PROCESS_OPTIONS, "--initial-old-space-size=512"],
+  execArgv: [...BUSY_PROCESS_OPTIONS, ...FEW_FULL_COLLECTIONS],
   sequence: { groupOrder: 0 },
 };
 
 const SHORT_LIVED = `--require ${JSON.stringify(join(import.meta.dirname, ".ci", "short-lived.cjs"))}`;
+/** These suites start hundreds of nodes and commands, and each would spend a fifth of its start on parsing. */
+const COMPILE_CACHE = join(import.meta.dirname, "node_modules", ".cache", "compiled");
 
 function onBuiltCode(test: TestProjectInlineConfiguration["test"]): TestProjectInlineConfiguration {
   return { plugins: [builtCode()], test: { ...test, globalSetup: "./.ci/fresh-build.mjs" } };
@@ -66,7 +78,12 @@ function withRealNodes(name: string): TestProjectInlineConfiguration {
   return onBuiltCode({
     ...ALL_SUITES,
     name,
-    env: { ...ALL_SUITES.env, NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ""} ${SHORT_LIVED}` },
+    execArgv: FEW_FULL_COLLECTIONS,
+    env: {
+      ...ALL_SUITES.env,
+      NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ""} ${SHORT_LIVED}`,
+      NODE_COMPILE_CACHE: COMPILE_CACHE,
+    },
     include: [`test/${name}/**/*.test.ts`],
     sequence: { groupOrder: 1 },
   });
