@@ -1,8 +1,11 @@
 # The image of a node. Build it at the root of the repository:
 #
 #     docker build --file deploy/Dockerfile --tag atolldb .
+#
+# With `--build-arg LEVELDB=rebuilt`, it has the LevelDB that large stores need (docs/operating.md#rebuild-leveldb).
+ARG LEVELDB=prebuilt
 
-FROM node:26-slim AS dependencies
+FROM node:26-slim AS leveldb-prebuilt
 WORKDIR /atoll
 COPY package.json package-lock.json ./
 RUN npm ci --omit=dev --ignore-scripts
@@ -17,6 +20,16 @@ COPY cluster cluster
 COPY bench bench
 COPY .ci/build.mjs .ci/build.mjs
 RUN npm run build -- --declaration false --sourceMap false && chmod +x dist/src/cli/main.js
+
+# This image has the compiler, and the libraries of the slim one.
+FROM node:26 AS leveldb-rebuilt
+WORKDIR /atoll
+COPY package.json ./
+COPY --from=leveldb-prebuilt /atoll/node_modules node_modules
+COPY --from=build /atoll/dist dist
+RUN node dist/src/cli/main.js rebuild-leveldb
+
+FROM leveldb-${LEVELDB} AS dependencies
 
 FROM node:26-slim
 WORKDIR /atoll

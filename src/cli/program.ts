@@ -26,6 +26,11 @@ const VERBS: readonly Verb[] = [
     load: async () => (await import("./start/doctor-command.js")).doctorCommand(),
   },
   {
+    name: "rebuild-leveldb",
+    summary: "compile LevelDB so that gets do not make it rewrite a large store",
+    load: async () => (await import("./leveldb/command.js")).rebuildLevelDbCommand(),
+  },
+  {
     name: "cluster",
     summary: "run a local multi-region cluster, and inject faults",
     load: async () => (await import("./cluster/command.js")).clusterCommand(),

@@ -545,6 +545,8 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "unseen-node-counts-as-stopped": { file: "test/unit/cluster/local-cluster.test.ts" },
   "renewed-key-is-roots": { file: "test/unit/cli/certs/command.test.ts" },
   "open-tables-not-passed-on": { file: "test/integration/open-tables.test.ts" },
+  "gets-never-seem-to-compact": { file: "test/unit/cli/leveldb/seek-compaction.test.ts" },
+  "compilers-outlive-a-rebuild": { file: "test/unit/cli/leveldb/node-gyp.test.ts" },
   "open-tables-keep-no-files": { file: "test/unit/server/connection-bound.test.ts" },
   "watch-stays-on-flapping-links": { file: "test/simulation/watch-failover.test.ts" },
   "relay-that-flaps": { file: "test/simulation/wrong-mtu.test.ts" },

@@ -520,4 +520,24 @@ export const RUNNING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "gets-never-seem-to-compact",
+    rule: "large stores",
+    why: "a few gets are enough to show whether LevelDB compacts",
+    edits: [
+      {
+        file: "src/cli/leveldb/seek-compaction.ts",
+        find: "const GETS_A_ROUND = 100;",
+        replace: "const GETS_A_ROUND = 1;",
+      },
+    ],
+  },
+  {
+    name: "compilers-outlive-a-rebuild",
+    rule: "large stores",
+    why: "the compilers end with node-gyp",
+    edits: [
+      { file: "src/cli/leveldb/node-gyp.ts", find: "process.kill(-pid, ", replace: "process.kill(pid, " },
+    ],
+  },
 ];

@@ -2,6 +2,7 @@ import { mkdir, readdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, expect, it, vi } from "vitest";
 import { findFreeRange } from "../../../../cluster/index.js";
+import { isRebuilt, levelPackage } from "../../../../src/cli/leveldb/addon.js";
 import { doctorCommand } from "../../../../src/cli/start/doctor-command.js";
 import { JOINED_FILE } from "../../../../src/server/config/cluster-layout.js";
 import type { Finding } from "../../../../src/server/index.js";
@@ -70,4 +71,13 @@ it.each([
 
 it("does not look for the other cores of a host, which start with this one", async () => {
   expect((await findingsOf({}, TWO)).filter(({ subject }) => subject === "members")).toEqual([]);
+});
+
+it.each([
+  [256, []],
+  [257, ["warning"]],
+])("with %i tables, has %j about the prebuilt LevelDB", async (tables, ofPrebuilt) => {
+  const files = Object.fromEntries(Array.from({ length: tables }, (_, at) => [`store/${at + 1}.ldb`, ""]));
+  const findings = (await findingsOf(files, [])).filter(({ message }) => message.includes("LevelDB"));
+  expect(findings.map(({ state }) => state)).toEqual(isRebuilt(levelPackage()) ? ["ok"] : ofPrebuilt);
 });

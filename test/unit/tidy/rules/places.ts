@@ -86,7 +86,7 @@ const ROOMS: ReadonlyMap<string, readonly string[]> = new Map([
   ["node", ["folder", "reports"]],
   ["server", ["config", "host", "requests", "access", "pipeline", "admin", "console"]],
   ["simulator", ["plan", "ledgers", "cluster", "faults", "invariants", "clients", "measure"]],
-  ["cli", ["data", "admin", "backup", "bench", "certs", "cluster", "sim", "start"]],
+  ["cli", ["data", "admin", "backup", "bench", "certs", "cluster", "leveldb", "sim", "start"]],
 ]);
 
 /** The rooms of a part, in order; undefined where it has none. */

@@ -1,0 +1,26 @@
+/**
+ * Where the native addon with LevelDB is. Nothing here loads it, so that an addon which no longer loads can still be removed.
+ */
+import { existsSync, rmSync } from "node:fs";
+import { createRequire } from "node:module";
+import { dirname, join } from "node:path";
+
+/** The folder of the package classic-level, which has the sources of LevelDB and the prebuilt addons. */
+export function levelPackage(): string {
+  const level = createRequire(import.meta.url).resolve("level");
+  return dirname(createRequire(level).resolve("classic-level"));
+}
+
+/** The package loads the first addon of this folder in alphabetical order, and a prebuilt one only if there is none. */
+export function rebuiltAddon(packageFolder: string): string {
+  return join(packageFolder, "build", "Release", "atoll_no_seek_compaction.node");
+}
+
+export function isRebuilt(packageFolder: string): boolean {
+  return existsSync(rebuiltAddon(packageFolder));
+}
+
+/** A node that runs keeps the addon that it has loaded. */
+export function removeRebuilt(packageFolder: string): void {
+  rmSync(rebuiltAddon(packageFolder), { force: true });
+}

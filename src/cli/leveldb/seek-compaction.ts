@@ -1,0 +1,50 @@
+/**
+ * LevelDB compacts a table once about a hundred gets have passed it on their way to an older one. That saved seeks on spinning disks. It also
+ * counts the gets that a bloom filter turns away, so under steady gets it merges each small new table into all the old ones, and rewrites
+ * the store over and over. LevelDB has no option for this (https://github.com/google/leveldb/issues/229).
+ */
+import { createRequire } from "node:module";
+import { join } from "node:path";
+
+/** The change leaves iterators alone. They trigger the same compactions far more seldom, and those clear away removed keys that scans pass. */
+export const SOURCE_CHANGE = {
+  file: join("deps", "leveldb", "leveldb-1.20", "db", "db_impl.cc"),
+  find: "have_stat_update = true;",
+  replace: "have_stat_update = false;",
+} as const;
+
+/** What the check needs of classic-level. */
+interface Database {
+  open(): Promise<void>;
+  put(key: string, value: string): Promise<void>;
+  getSync(key: string): string | undefined;
+  compactRange(from: string, to: string): Promise<void>;
+  getProperty(name: string): string;
+  close(): Promise<void>;
+}
+
+const GETS_A_ROUND = 100;
+const ROUNDS = 20;
+
+/** Whether gets make the addon of this package compact. It writes a small store into `storeFolder`. */
+export async function compactsOnGets(packageFolder: string, storeFolder: string): Promise<boolean> {
+  const database: Database = new (createRequire(import.meta.url)(packageFolder).ClassicLevel)(storeFolder);
+  // Each opening turns the log into a table. A get of "m" passes the newer one.
+  for (const keys of ["m", "az"]) {
+    await database.open();
+    for (const key of keys) await database.put(key, key);
+    await database.close();
+  }
+  await database.open();
+  try {
+    for (let round = 0; round < ROUNDS; round++) {
+      for (let get = 0; get < GETS_A_ROUND; get++)
+        if (database.getSync("m") !== "m") throw new Error("LevelDB does not return what was written");
+      // No key is in this range, so the call only waits for the thread that compacts.
+      await database.compactRange("0", "1");
+    }
+    return database.getProperty("leveldb.num-files-at-level0") !== "2";
+  } finally {
+    await database.close();
+  }
+}
