@@ -37,6 +37,8 @@ COPY package.json LICENSE ./
 COPY --from=dependencies /atoll/node_modules node_modules
 COPY --from=build /atoll/dist dist
 COPY deploy/health-check.mjs deploy/
+# The addon may come from another image, so it has to load here.
+RUN node --input-type=commonjs --eval 'require("level")'
 RUN ln -s /atoll/dist/src/cli/main.js /usr/local/bin/atoll && install --directory --owner=1000 --group=1000 /data
 # A restore from stdin unpacks the backup there, and nothing else may be writable.
 ENV NODE_ENV=production \

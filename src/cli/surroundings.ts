@@ -39,6 +39,11 @@ export function failureOfSystem(error: Error): CommandFailure | undefined {
   const { code, syscall } = error as NodeJS.ErrnoException;
   if (code === "ENOENT" && syscall === "uv_cwd")
     return failed("the current folder does not exist any more; change to another one");
+  if (code === "ERR_DLOPEN_FAILED")
+    return failed(
+      `a native addon does not load: ${error.message}`,
+      "If LevelDB was rebuilt on another system, run atoll rebuild-leveldb here, or with --undo. Otherwise install AtollDB anew.",
+    );
   if (code === "EMFILE")
     return failed(
       "the process may open no more files; raise the limit (ulimit -n, or LimitNOFILE= in systemd)",

@@ -1,9 +1,12 @@
 /**
  * Where the native addon with LevelDB is. Nothing here loads it, so that an addon which no longer loads can still be removed.
  */
+import { spawnSync } from "node:child_process";
 import { existsSync, rmSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
+
+const LOADING_MS_MAX = 60_000;
 
 /** The folder of the package classic-level, which has the sources of LevelDB and the prebuilt addons. */
 export function levelPackage(): string {
@@ -18,6 +21,12 @@ export function rebuiltAddon(packageFolder: string): string {
 
 export function isRebuilt(packageFolder: string): boolean {
   return existsSync(rebuiltAddon(packageFolder));
+}
+
+/** Another process tries it, because an addon that is cut short ends the process that loads it. */
+export function loadsAddon(packageFolder: string): boolean {
+  const load = ["--input-type=commonjs", "--eval", "require(process.argv[1])", packageFolder];
+  return spawnSync(process.execPath, load, { stdio: "ignore", timeout: LOADING_MS_MAX }).status === 0;
 }
 
 /** A node that runs keeps the addon that it has loaded. */

@@ -3,7 +3,7 @@ import { Command } from "commander";
 import { failed, printDocument } from "../failure.js";
 import { ProgressBar } from "../progress-bar.js";
 import { stopOnSignals } from "../stop-on-signals.js";
-import { isRebuilt, levelPackage, rebuiltAddon, removeRebuilt } from "./addon.js";
+import { isRebuilt, levelPackage, loadsAddon, rebuiltAddon, removeRebuilt } from "./addon.js";
 import { compileAddon } from "./node-gyp.js";
 import { rebuild } from "./rebuild.js";
 import { compactsOnGets } from "./seek-compaction.js";
@@ -16,7 +16,8 @@ interface RebuildOptions {
 const HELP = `
 Under steady gets and writes, the prebuilt LevelDB rewrites a large store over and over. This command changes one line in a copy of
 LevelDB's sources, compiles it, checks the result, and puts it into node_modules. It needs a C++ compiler, make and Python, on Linux or
-macOS. It touches no data folder. Nodes use the result from their next start. Run it again after each installation or upgrade.
+macOS. It uses node-gyp of npm, which downloads the headers of Node.js only if they are not installed. It touches no data folder.
+Nodes use the result from their next start. Run it again after each installation or upgrade.
 With --json: {rebuilt, changed, addon}.`;
 
 /** @param folder that of the package classic-level */
@@ -31,7 +32,7 @@ export function rebuildLevelDbCommand(folder = levelPackage()): Command {
 
 async function run(folder: string, { json, undo }: RebuildOptions): Promise<void> {
   const rebuilt = undo !== true;
-  const changed = isRebuilt(folder) !== rebuilt;
+  const changed = rebuilt ? !(isRebuilt(folder) && loadsAddon(folder)) : isRebuilt(folder);
   try {
     if (changed && rebuilt) await rebuildWithProgress(folder);
     if (changed && !rebuilt) removeRebuilt(folder);
@@ -52,15 +53,17 @@ async function run(folder: string, { json, undo }: RebuildOptions): Promise<void
 
 async function rebuildWithProgress(folder: string): Promise<void> {
   if (process.platform === "win32") throw failed("LevelDB can be rebuilt on Linux and macOS only");
-  process.stderr.write("compiling LevelDB, which takes about a minute\n");
   const bar = ProgressBar.onStderr("files");
   const stopping = new AbortController();
-  const signals = stopOnSignals(process, async () =>
-    stopping.abort(failed("interrupted; nothing was changed")),
-  );
+  const stop = async (): Promise<void> => stopping.abort(failed("interrupted; nothing was changed"));
+  // A terminal that closes does not reach the compilers, which have a process group of their own.
+  const signals = stopOnSignals(process, stop, ["SIGTERM", "SIGINT", "SIGHUP"]);
   try {
     await rebuild(folder, {
-      compile: (work) => compileAddon(work, stopping.signal, (files) => bar.update(files, undefined)),
+      compile: (work) => {
+        process.stderr.write("compiling LevelDB, which takes about a minute\n");
+        return compileAddon(work, stopping.signal, (files) => bar.update(files, undefined));
+      },
       compactsOnGets,
     });
   } finally {

@@ -30,6 +30,8 @@ export async function compileAddon(
   const child = spawn(process.execPath, [nodeGyp, "rebuild", "--jobs=max", ...headers], {
     cwd: folder,
     detached: true,
+    // A compiler that is ended leaves its temporary files.
+    env: { ...process.env, TMPDIR: folder },
     stdio: ["ignore", "pipe", "pipe"],
   });
   const stop = (): void => endGroup(child.pid);

@@ -1,5 +1,17 @@
 /** Builds LevelDB without seek compactions from a copy of its sources, checks the result, and puts it where the package finds it. */
-import { chmod, cp, mkdir, mkdtemp, open, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
+import {
+  chmod,
+  cp,
+  mkdir,
+  mkdtemp,
+  open,
+  readdir,
+  readFile,
+  rename,
+  rm,
+  stat,
+  writeFile,
+} from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { failed } from "../failure.js";
 import { rebuiltAddon } from "./addon.js";
@@ -12,6 +24,8 @@ export interface RebuildSteps {
 }
 
 const WORK_PREFIX = ".rebuild-";
+/** A work folder of this age is that of a command that was killed. */
+const ABANDONED_MS = 60 * 60_000;
 /** The copy must not find another addon than the one that is built in it. */
 const NOT_COPIED = ["build", "prebuilds", "node_modules"];
 /** The user of the node is often another one than the user who installs. */
@@ -20,6 +34,8 @@ const FOR_ALL_TO_READ = 0o755;
 /** Changes nothing if it fails. */
 export async function rebuild(packageFolder: string, steps: RebuildSteps): Promise<void> {
   const names = await readdir(packageFolder);
+  for (const name of names)
+    if (name.startsWith(WORK_PREFIX)) await removeIfAbandoned(join(packageFolder, name));
   // Inside the package, the copy finds the packages that it needs, and its addon can be moved in one step.
   const work = await mkdtemp(join(packageFolder, WORK_PREFIX));
   try {
@@ -36,6 +52,11 @@ export async function rebuild(packageFolder: string, steps: RebuildSteps): Promi
   } finally {
     await rm(work, { recursive: true, force: true });
   }
+}
+
+async function removeIfAbandoned(work: string): Promise<void> {
+  if (Date.now() - (await stat(work)).mtimeMs > ABANDONED_MS)
+    await rm(work, { recursive: true, force: true });
 }
 
 async function changeSource(folder: string): Promise<void> {

@@ -8,6 +8,7 @@ export { packLayout, unpackLayout } from "./grpc/grpc-hello.js";
 export { limitsFor } from "./grpc/grpc-limits.js";
 export { AcceptedSockets, listenersOf } from "./grpc/grpc-sockets.js";
 export { GrpcTransport } from "./grpc/grpc-transport.js";
+export { hasSeekCompactions } from "./level/level-addon.js";
 export type { LevelDatabase } from "./level/level-database.js";
 export { isManifest, isTable } from "./level/level-names.js";
 export { findNeeds } from "./level/level-needs.js";

@@ -6,6 +6,7 @@ import type { ELDHistogram } from "node:perf_hooks";
 import { Counter, Gauge, type Metric, type MetricValueWithName, Registry } from "@prometheus-io/client";
 import { NO_COUNTS, type NodeStatus } from "../../node/index.js";
 import { COUNTER_HELP, LAG_BOUNDS_MS } from "../../replication/index.js";
+import { hasSeekCompactions } from "../../runtime/node/index.js";
 import { hostIdOf, viewOf } from "../../topology/index.js";
 import type { Certificates } from "../config/certificates.js";
 import type { DiskWatch } from "../host/disk-watch.js";
@@ -97,6 +98,12 @@ export class MetricsRegistry {
       "atoll_store_open_tables_max",
       "The setting open_tables of this node.",
       () => disk.usage.openTables,
+    );
+    const seekCompactions = Number(hasSeekCompactions());
+    this.#gauge(
+      "atoll_store_seek_compactions",
+      "1 if gets make LevelDB compact. For a large store, run atoll rebuild-leveldb and restart the node.",
+      () => seekCompactions,
     );
     this.#defineHints();
     this.#gauge(

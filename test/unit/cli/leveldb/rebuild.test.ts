@@ -1,11 +1,12 @@
 /** The suite needs no compiler, so these tests stand in for it and for the check of its result. */
-import { mkdir, readdir, readFile, stat, writeFile } from "node:fs/promises";
+import { mkdir, readdir, readFile, stat, utimes, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { afterEach, expect, it, onTestFinished, vi } from "vitest";
 import { isRebuilt, rebuiltAddon } from "../../../../src/cli/leveldb/addon.js";
 import { rebuildLevelDbCommand } from "../../../../src/cli/leveldb/command.js";
 import { type RebuildSteps, rebuild } from "../../../../src/cli/leveldb/rebuild.js";
 import { SOURCE_CHANGE } from "../../../../src/cli/leveldb/seek-compaction.js";
+import { hasSeekCompactions } from "../../../../src/runtime/node/index.js";
 import { TemporaryFolders } from "../../server/temporary-folders.js";
 
 const folders = new TemporaryFolders();
@@ -59,8 +60,30 @@ it.each<[words: string, source: string, steps: Partial<RebuildSteps>]>([
   expect(await readdir(folder, { recursive: true })).toEqual(before);
 });
 
+it("removes the work folder of a command that was killed, and not that of one which may run", async () => {
+  const folder = await packageWith();
+  for (const name of [".rebuild-new", ".rebuild-old"]) await mkdir(join(folder, name));
+  await utimes(join(folder, ".rebuild-old"), 0, 0);
+  await rebuild(folder, WORKING);
+  expect((await readdir(folder)).filter((name) => name.startsWith("."))).toEqual([".rebuild-new"]);
+});
+
+it("a node knows the rebuilt addon among the files that it has loaded", () => {
+  expect(hasSeekCompactions(["index.js", rebuiltAddon("classic-level")])).toBe(false);
+  expect(hasSeekCompactions(["index.js", "prebuilds/linux-x64/classic-level.node"])).toBe(true);
+});
+
+it("the command builds anew if the rebuilt addon does not load", async () => {
+  const folder = await packageWith("another version");
+  await write(rebuiltAddon(folder), "junk");
+  await write(join(folder, "index.js"), `require(${JSON.stringify(rebuiltAddon(folder))})`);
+  // The rebuild begins, and ends at the sources.
+  await expect(rebuildLevelDbCommand(folder).parseAsync([], { from: "user" })).rejects.toThrow("the sources");
+});
+
 it("the command does not compile twice, and goes back once", async () => {
   const folder = await packageWith();
+  await write(join(folder, "index.js"), "");
   await rebuild(folder, WORKING);
   const printed = vi.spyOn(process.stdout, "write").mockReturnValue(true);
   onTestFinished(() => printed.mockRestore());

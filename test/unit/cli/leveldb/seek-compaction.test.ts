@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { afterEach, expect, it } from "vitest";
 import { isRebuilt, levelPackage } from "../../../../src/cli/leveldb/addon.js";
 import { compactsOnGets, SOURCE_CHANGE } from "../../../../src/cli/leveldb/seek-compaction.js";
+import { hasSeekCompactions } from "../../../../src/runtime/node/index.js";
 import { TemporaryFolders } from "../../server/temporary-folders.js";
 
 const folders = new TemporaryFolders();
@@ -16,4 +17,5 @@ it("the installed sources of LevelDB have the line to change, once", async () =>
 // If a later version of the package stops compacting on gets, the command is no longer needed.
 it("gets make the prebuilt LevelDB compact, and not a rebuilt one", async () => {
   expect(await compactsOnGets(levelPackage(), await folders.make())).toBe(!isRebuilt(levelPackage()));
+  expect(hasSeekCompactions()).toBe(!isRebuilt(levelPackage()));
 });
