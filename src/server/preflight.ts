@@ -15,6 +15,7 @@ import {
   codeOf,
   findNeeds,
   freeBytes,
+  hasSeekCompactions,
   lacksInodes,
   mayStartWithoutFiles,
   refuseBrokenLink,
@@ -61,6 +62,8 @@ const AUTHORITY_DAYS_MIN = 30;
 const GREETING = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 const STALLED = "takes connections and does not answer: its process may be stalled";
 const MIB = 2 ** 20;
+/** About half a gigabyte. From this size on, seek compactions keep the disk busy for long. */
+const LARGE_STORE_TABLES = 256;
 
 /** Looks at everything at once. Never rejects. */
 export async function preflight(given: GivenConfig): Promise<readonly Finding[]> {
@@ -123,14 +126,22 @@ async function checkFolder({ cluster, dataFolder, isRejoining }: ServerConfig): 
 async function tableFindings({ dataFolder, openTables }: ServerConfig): Promise<readonly Finding[]> {
   // `folderFinding` reports a store that cannot be read.
   const tables = (await tablesIn(join(dataFolder, "store")).catch(() => [])).length;
-  if (tables <= openTables) return [];
-  return [
-    {
+  const findings: Finding[] = [];
+  if (tables > openTables)
+    findings.push({
       subject: "data folder",
       state: "warning",
       message: `${tables} tables, ${openTables} open: ${TOO_MANY_TABLES}`,
-    },
-  ];
+    });
+  if (!hasSeekCompactions())
+    findings.push({ subject: "disk", state: "ok", message: "LevelDB is rebuilt without seek compactions" });
+  else if (tables > LARGE_STORE_TABLES)
+    findings.push({
+      subject: "disk",
+      state: "warning",
+      message: "the prebuilt LevelDB rewrites a store of this size over and over: run atoll rebuild-leveldb",
+    });
+  return findings;
 }
 
 async function diskFinding({ dataFolder, diskReserveBytes }: ServerConfig): Promise<Finding> {

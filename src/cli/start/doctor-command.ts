@@ -1,7 +1,5 @@
 /** `atoll doctor`: says before a start what would keep a node from working. It takes the flags of `atoll start`. */
-import { join } from "node:path";
 import type { Command } from "commander";
-import { tablesIn } from "../../runtime/node/index.js";
 import {
   type Finding,
   type HostConfig,
@@ -11,7 +9,6 @@ import {
 } from "../../server/index.js";
 import { checkCoresFolder } from "../../server/settings.js";
 import { EXIT, printDocument } from "../failure.js";
-import { isRebuilt, levelPackage } from "../leveldb/addon.js";
 import { checkNodeOptions } from "../surroundings.js";
 import { tableLines } from "../table.js";
 import { explainStart, readConfig, type StartFlags, startFlags } from "./flags.js";
@@ -21,9 +18,6 @@ Exits with 1 if there is a problem, and with 2 if a setting is wrong. It creates
 as the node's user, while the node does not run. It does not open the store or ask to join, so only a start shows a folder of another
 cluster, or a join that the cluster refuses.
 With --json: {findings: [{node, subject, state, message}]}, where state is ok, warning or problem.`;
-
-/** About half a gigabyte. A smaller store is rewritten so soon that the disk has long pauses. */
-const LARGE_STORE_TABLES = 256;
 
 /** The command, to be added to a program. */
 export function doctorCommand(): Command {
@@ -37,10 +31,7 @@ export function doctorCommand(): Command {
       const findings = await Promise.all([
         hostFindings(host),
         ...nodesOf(host).map(async (config) =>
-          [...(await preflight(config)), ...(await levelDbFindings(config))].map((finding) => ({
-            node: config.nodeId,
-            ...finding,
-          })),
+          (await preflight(config)).map((finding) => ({ node: config.nodeId, ...finding })),
         ),
       ]).then((all) => all.flat());
       if (flags.json === true) printDocument({ findings });
@@ -58,17 +49,6 @@ async function hostFindings(host: HostConfig): Promise<readonly NodeFinding[]> {
     () => [],
     ({ message }: Error) => [{ node: host.id, subject: "data folder", state: "problem", message }],
   );
-}
-
-async function levelDbFindings({ dataFolder }: ServerConfig): Promise<readonly Finding[]> {
-  if (isRebuilt(levelPackage()))
-    return [{ subject: "disk", state: "ok", message: "LevelDB is rebuilt, so gets do not make it compact" }];
-  // `preflight` reports a store that cannot be read.
-  const tables = await tablesIn(join(dataFolder, "store")).catch(() => []);
-  if (tables.length <= LARGE_STORE_TABLES) return [];
-  const message =
-    "gets make the prebuilt LevelDB rewrite a store of this size over and over: run atoll rebuild-leveldb";
-  return [{ subject: "disk", state: "warning", message }];
 }
 
 function nodesOf(host: HostConfig): readonly ServerConfig[] {
