@@ -9,11 +9,10 @@ import { type BigIntStats, statSync } from "node:fs";
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import { StoreError } from "../store.js";
+import { isTableOrLog } from "./level/level-names.js";
 import { filesIn, isMissing } from "./store-files.js";
 
 const LOOK_MS = 1_000;
-/** A store has one of these at any time, also during a repair. */
-const STORE_FILE = /^(?:CURRENT|\d+\.(?:log|ldb|sst))$/;
 
 export class StorePlace {
   readonly #folder: string;
@@ -31,7 +30,8 @@ export class StorePlace {
       if (this.#known === undefined) return [];
       throw error;
     });
-    const hasStore = names.some((name) => STORE_FILE.test(name));
+    // A store has one of these at any time, also during a repair.
+    const hasStore = names.some((name) => name === "CURRENT" || isTableOrLog(name));
     const found = hasStore ? statSync(this.#folder, { bigint: true }) : undefined;
     this.#known ??= found;
     // A volume that is mounted again may get another device number. Some file systems number a directory anew once no file in it is open.
