@@ -52,7 +52,7 @@ service:
 
 storage:
   # It cannot simply be changed later: see "larger volumes" in docs/deploy.md. Beyond half a gigabyte of data, also set
-  # settings.open_tables and more memory, and take an image with a rebuilt LevelDB: see "A large store" in docs/operating.md.
+  # settings.open_tables, raise the memory limit, and take an image with a rebuilt LevelDB: see "A large store" in docs/operating.md.
   size: 20Gi
   # The default is the default class of the Kubernetes cluster.
   className: ""

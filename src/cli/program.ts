@@ -27,7 +27,7 @@ const VERBS: readonly Verb[] = [
   },
   {
     name: "rebuild-leveldb",
-    summary: "compile LevelDB so that gets do not make it rewrite a large store",
+    summary: "compile LevelDB without seek compactions, for large stores",
     load: async () => (await import("./leveldb/command.js")).rebuildLevelDbCommand(),
   },
   {

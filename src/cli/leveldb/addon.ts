@@ -1,5 +1,5 @@
 /**
- * Where the native addon with LevelDB is. Nothing here loads it, so that an addon which no longer loads can still be removed.
+ * Finds, tries and removes the rebuilt addon of LevelDB. This process never loads it here, so a broken one can still be removed.
  */
 import { spawnSync } from "node:child_process";
 import { existsSync, rmSync } from "node:fs";

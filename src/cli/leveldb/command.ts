@@ -1,4 +1,4 @@
-/** `atoll rebuild-leveldb`: replaces the LevelDB of this installation by one that gets do not make compact. */
+/** `atoll rebuild-leveldb`: replaces the LevelDB of this installation by one without seek compactions. */
 import { Command } from "commander";
 import { failed, printDocument } from "../failure.js";
 import { ProgressBar } from "../progress-bar.js";
@@ -20,10 +20,10 @@ macOS. It uses node-gyp of npm, which downloads the headers of Node.js only if t
 Nodes use the result from their next start. Run it again after each installation or upgrade.
 With --json: {rebuilt, changed, addon}.`;
 
-/** @param folder that of the package classic-level */
+/** @param folder where the package classic-level is installed */
 export function rebuildLevelDbCommand(folder = levelPackage()): Command {
   return new Command("rebuild-leveldb")
-    .description("compile LevelDB so that gets do not make it rewrite a large store")
+    .description("compile LevelDB without seek compactions, for large stores")
     .option("--undo", "go back to the prebuilt LevelDB")
     .option("--json", "print one JSON document")
     .addHelpText("after", HELP)

@@ -30,7 +30,7 @@ export async function compileAddon(
   const child = spawn(process.execPath, [nodeGyp, "rebuild", "--jobs=max", ...headers], {
     cwd: folder,
     detached: true,
-    // A compiler that is ended leaves its temporary files.
+    // A killed compiler leaves temporary files, which are then removed with the folder.
     env: { ...process.env, TMPDIR: folder },
     stdio: ["ignore", "pipe", "pipe"],
   });

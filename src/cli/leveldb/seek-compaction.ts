@@ -1,7 +1,9 @@
 /**
- * LevelDB compacts a table once about a hundred gets have passed it on their way to an older one. That saved seeks on spinning disks. It also
- * counts the gets that a bloom filter turns away, so under steady gets it merges each small new table into all the old ones, and rewrites
- * the store over and over. LevelDB has no option for this (https://github.com/google/leveldb/issues/229).
+ * The change that turns LevelDB's seek compactions off, and the check that they are off.
+ *
+ * LevelDB compacts a table once about a hundred gets have missed in it and gone on to an older one. That saved seeks on spinning disks. It
+ * also counts the misses that a bloom filter answers, so under steady gets it merges each small new table into all the old ones, and
+ * rewrites the store over and over. LevelDB has no option for this (https://github.com/google/leveldb/issues/229).
  */
 import { createRequire } from "node:module";
 import { join } from "node:path";
