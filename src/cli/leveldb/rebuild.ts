@@ -20,7 +20,7 @@ import { SOURCE_CHANGE } from "./seek-compaction.js";
 export interface RebuildSteps {
   /** Leaves `build/Release/classic_level.node` in the folder. */
   compile(folder: string): Promise<void>;
-  compactsOnGets(packageFolder: string, storeFolder: string): Promise<boolean>;
+  compactsOnGets(packageFolder: string, folder: string): Promise<boolean>;
 }
 
 const WORK_PREFIX = ".rebuild-";

@@ -25,28 +25,29 @@ interface Database {
   close(): Promise<void>;
 }
 
-const GETS_A_ROUND = 100;
-const ROUNDS = 20;
+/** Twice as many as LevelDB allows a small table. */
+const GETS = 200;
 
-/** Whether gets make the addon of this package compact. It writes a small store into `storeFolder`. */
-export async function compactsOnGets(packageFolder: string, storeFolder: string): Promise<boolean> {
-  const database: Database = new (createRequire(import.meta.url)(packageFolder).ClassicLevel)(storeFolder);
-  // Each opening turns the log into a table. A get of "m" passes the newer one.
+/** Whether gets make the addon of this package compact. It writes two small stores into `folder`. */
+export async function compactsOnGets(packageFolder: string, folder: string): Promise<boolean> {
+  const { ClassicLevel } = createRequire(import.meta.url)(packageFolder);
+  const database: Database = new ClassicLevel(join(folder, "read"));
+  // Each opening turns the log into a table. A get of "m" misses in the newer one.
   for (const keys of ["m", "az"]) {
     await database.open();
     for (const key of keys) await database.put(key, key);
     await database.close();
   }
-  await database.open();
+  const barrier: Database = new ClassicLevel(join(folder, "barrier"));
   try {
-    for (let round = 0; round < ROUNDS; round++) {
-      for (let get = 0; get < GETS_A_ROUND; get++)
-        if (database.getSync("m") !== "m") throw new Error("LevelDB does not return what was written");
-      // No key is in this range, so the call only waits for the thread that compacts.
-      await database.compactRange("0", "1");
-    }
+    await Promise.all([database.open(), barrier.open()]);
+    for (let get = 0; get < GETS; get++)
+      if (database.getSync("m") !== "m") throw new Error("LevelDB does not return what was written");
+    // One thread compacts all stores, in the order of their requests. So this ends after any compaction that the gets have triggered.
+    // On the same store, the call could take the place of that compaction.
+    await barrier.compactRange("0", "1");
     return database.getProperty("leveldb.num-files-at-level0") !== "2";
   } finally {
-    await database.close();
+    await Promise.all([database.close(), barrier.close()]);
   }
 }

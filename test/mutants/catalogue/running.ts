@@ -527,8 +527,8 @@ export const RUNNING: readonly Mutant[] = [
     edits: [
       {
         file: "src/cli/leveldb/seek-compaction.ts",
-        find: "const GETS_A_ROUND = 100;",
-        replace: "const GETS_A_ROUND = 1;",
+        find: "const GETS = 200;",
+        replace: "const GETS = 20;",
       },
     ],
   },
