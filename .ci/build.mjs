@@ -7,13 +7,14 @@ import { basename, join } from "node:path";
 import { build } from "esbuild";
 
 /**
- * Beside `atoll` itself, the processes that it starts. It looks for them beside its own files, so all are in one folder.
+ * Beside `atoll` itself, the processes and threads that it starts. It looks for them beside its own files, so all are in one folder.
  * `main.js` takes the place of the compiled one: its path is known to scripts of users.
  */
 const PROGRAMS = {
   "src/cli/main": "src/cli/main.ts",
   "programs/core-process": "src/cli/start/core-process.ts",
   "programs/sweep-process": "src/cli/sim/sweep-process.ts",
+  "programs/read-thread": "src/runtime/node/level/read-thread.ts",
   "programs/links-process": "cluster/links-process.ts",
   "programs/guard-process": "cluster/drill/guard-process.ts",
   "programs/client-process": "bench/load/client-process.ts",

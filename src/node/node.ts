@@ -193,7 +193,7 @@ export class StartedNode {
       runtime.clock,
       this.counters,
     );
-    this.links = new PeerLinks(runtime, this.counters);
+    this.links = new PeerLinks(runtime, this.counters, this.#commit.prefetcher);
     this.#calls = new Calls(this.links);
     this.membership = this.#buildMembership(settings, opened);
     this.#partitions = this.#openPartitions(opened);
@@ -253,7 +253,10 @@ export class StartedNode {
       onFrame: (peer, frame) => {
         if (!this.#isOver && this.membership.isCurrent(peer)) this.links.receive(peer, frame);
       },
-      onDown: (peer) => this.#guard(() => this.membership.linkDown(peer)),
+      onDown: (peer) => {
+        this.links.takeLastFrames(peer);
+        this.#guard(() => this.membership.linkDown(peer));
+      },
       onRefused: (peer, reason) => {
         if (isUnknownMember(reason)) this.#unknownTo.add(peer);
         this.membership.refused(peer, reason);
@@ -369,6 +372,7 @@ export class StartedNode {
     this.replicator.partitionReads.end(failure(readReason, `${why}; read the partition from another node`));
     this.replicator.close();
     this.#timers.close();
+    this.#commit.prefetcher.close();
     this.operations.failAll(why, readReason);
   }
 

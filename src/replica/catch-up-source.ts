@@ -12,6 +12,7 @@ import { type Dot, VersionVector } from "../causality/index.js";
 import type { CatchUpBody, CatchUpPointer, CatchUpRequest, RowKey, RowSnapshot } from "../codec/index.js";
 import type { Row } from "../crdt/index.js";
 import { knob } from "../runtime/index.js";
+import { rowStoreKey, type StoreKey } from "../storage/index.js";
 import { walkLog } from "./log-walk.js";
 import type { PartitionReplica } from "./partition-replica.js";
 import { rowBytes } from "./row-bytes.js";
@@ -25,7 +26,7 @@ export const CATCH_UP_PAGE_BYTES = 256 * 1024;
 export const PAGE_SCALE_MAX = 8;
 /** A page also ends once the rows that were read and left out of it are so many times as large as a page may be. */
 const LEFT_OUT_PAGES = 16;
-const PAGE_POINTERS = 256;
+export const PAGE_POINTERS = 256;
 const PAGE_SCAN_ROWS = 256;
 const POINTER_OVERHEAD_BYTES = 40;
 /**
@@ -55,6 +56,19 @@ export function buildPage(
   if (!hasAll(replica, target)) return done(refused("the source does not cover the target"));
   if (request.rows !== undefined) buildRowPage(replica, target, { after: request.rows.after, size }, done);
   else done(new LogPageBuilder(replica, target, request.position, size).build());
+}
+
+/** The rows of the log from the position of a request on, for a prefetch. Unlike `walkLog`, it draws no conclusions from a missing entry. */
+export function* rowsOfLog(
+  { durableClock, log, partition }: PartitionReplica,
+  { position, target = durableClock }: CatchUpRequest,
+): Generator<StoreKey> {
+  for (const { actor, counter: last } of target.dots)
+    for (let counter = position.get(actor) + 1; counter <= last; counter++) {
+      const entry = log.read(actor, counter);
+      if (entry === undefined) return;
+      yield rowStoreKey(partition, entry.rowKey);
+    }
 }
 
 /** Whether the replica has had every dot of a target. To have closed an actor is not enough, because its last dots may be lost. */

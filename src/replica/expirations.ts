@@ -10,6 +10,7 @@ import {
   expirationOf,
   expirationRange,
   type GroupCommit,
+  rowStoreKey,
   type StoreKey,
   type StoreKeyRange,
 } from "../storage/index.js";
@@ -115,7 +116,7 @@ export class Expirations {
     limit: number,
     done: (error: Error | undefined, expirations: readonly Expiration[]) => void,
   ): void {
-    this.#earliest(limit, (error, found) =>
+    this.#earliest(limit, nowMs, (error, found) =>
       done(
         error,
         found.filter(({ expiresAtMs }) => expiresAtMs <= nowMs),
@@ -125,23 +126,29 @@ export class Expirations {
 
   /** Reads `soonestMs` from the disk. It stays as it was if the disk fails. */
   findSoonest(done: () => void): void {
-    this.#earliest(1, () => done());
+    this.#earliest(1, 0, () => done());
   }
 
+  /** @param readUpToMs the caller will read the rows that have expired by then */
   #earliest(
     limit: number,
+    readUpToMs: number,
     done: (error: Error | undefined, expirations: readonly Expiration[]) => void,
   ): void {
     const search = { knownMs: this.#nextMs };
     this.#searches.add(search);
     this.#nextMs = Number.POSITIVE_INFINITY;
-    this.#commit.scanKeys(this.#notPassed(), limit, "pending", (error, keys) => {
+    const end = (error: Error | undefined, keys: readonly StoreKey[]): void => {
       this.#searches.delete(search);
       const found = keys.map(expirationOf);
       const firstMs =
         error === undefined ? (found[0]?.expiresAtMs ?? Number.POSITIVE_INFINITY) : search.knownMs;
       this.#nextMs = Math.min(this.#nextMs, firstMs);
       done(error, found);
+    };
+    this.#commit.scanKeys(this.#notPassed(), limit, "pending", end, (key) => {
+      const { expiresAtMs, rowKey } = expirationOf(key);
+      return expiresAtMs <= readUpToMs ? rowStoreKey(this.#partition, rowKey) : undefined;
     });
   }
 

@@ -5,7 +5,9 @@ export {
   aboveFloor,
   buildPage,
   CATCH_UP_PAGE_BYTES,
+  PAGE_POINTERS,
   PAGE_SCALE_MAX,
+  rowsOfLog,
   WRITE_BYTES_MAX,
 } from "./catch-up-source.js";
 export { changedRows } from "./changed-rows.js";

@@ -8,7 +8,14 @@ import type { Dot } from "../causality/index.js";
 import type { RowKey } from "../codec/index.js";
 import { ABSENT_ROW, isTombstone } from "../crdt/index.js";
 import { knob } from "../runtime/index.js";
-import { type GroupCommit, rowKeyOf, tombstoneKey, tombstoneRange } from "../storage/index.js";
+import {
+  type GroupCommit,
+  rowKeyOf,
+  rowStoreKey,
+  type StoreKey,
+  tombstoneKey,
+  tombstoneRange,
+} from "../storage/index.js";
 import type { RowStore } from "./row-store.js";
 
 const PAGE_ROWS = 256;
@@ -40,7 +47,7 @@ export class Tombstones {
     const limit = knob("tombstone-page-rows", PAGE_ROWS);
     const purgeOn = (afterRow: RowKey | undefined, pages: number): void => {
       const range = tombstoneRange(this.#partition, afterRow);
-      this.#commit.scanKeys(range, limit, "pending", (error, keys) => {
+      const purgePage = (error: Error | undefined, keys: readonly StoreKey[]): void => {
         if (this.#rows.isFrozen) {
           this.#rows.mayHaveTombstones = true;
           return done(purged, left);
@@ -57,7 +64,10 @@ export class Tombstones {
           else this.#commit.whenDurable(() => done(purged, left));
         } else if (pages < knob("tombstone-pages", PAGES_PENDING_MAX)) purgeOn(last, pages + 1);
         else this.#commit.whenDurable(() => purgeOn(last, 1));
-      });
+      };
+      this.#commit.scanKeys(range, limit, "pending", purgePage, (key) =>
+        rowStoreKey(this.#partition, rowKeyOf(key)),
+      );
     };
     purgeOn(undefined, 1);
   }

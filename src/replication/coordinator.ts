@@ -35,6 +35,7 @@ import { encodeOperation } from "./operations/operation-codec.js";
 import { decodeOutcome } from "./operations/outcome-codec.js";
 import { countAvailable, requiredCount } from "./operations/quorum.js";
 import { StartWait } from "./operations/start-wait.js";
+import { DISK_BUSY, PrefetchWait } from "./prefetch-wait.js";
 import type { ReadCoordinator } from "./reads/read-coordinator.js";
 import type { Sessions } from "./reads/sessions.js";
 import { addressOf, batchProblem, ofItem } from "./writes/atomic-batch.js";
@@ -87,6 +88,7 @@ export class Coordinator {
   readonly #access: CoordinatorParts["access"];
   readonly #doubtsLayout: () => boolean;
   readonly #startWait: StartWait;
+  readonly #prefetchWait: PrefetchWait;
   /** On the monotonic clock. All operations that have begun are over by then. */
   endsByMs = 0;
 
@@ -102,6 +104,7 @@ export class Coordinator {
     this.#access = access;
     this.#doubtsLayout = doubtsLayout;
     this.#startWait = new StartWait(environment, () => access.hasOldSettings || doubtsLayout());
+    this.#prefetchWait = new PrefetchWait(environment);
     this.#sessions = sessions;
     this.#writes = writes;
   }
@@ -119,9 +122,13 @@ export class Coordinator {
    * rest of a clear or a retry that it has begun, because it cannot refuse that any more.
    */
   executeForwarded(operation: Operation, options: OperationOptions, done: (outcome: Outcome) => void): void {
-    const tooLate = this.#pauseRefusal(operation, options);
+    const { links, live } = this.#environment;
+    const timeoutMs = options.timeoutMs - links.waitedMs;
+    if (links.waitedMs > 0 && timeoutMs <= 0) return done(DISK_BUSY);
+    const left = links.waitedMs > 0 ? { ...options, timeoutMs } : options;
+    const tooLate = this.#pauseRefusal(operation, left);
     if (tooLate !== undefined) return done(tooLate);
-    this.#execute(operation, bounded(options), false, this.#environment.live.timed(done));
+    this.#execute(operation, bounded(left), false, live.timed(done));
   }
 
   /**
@@ -149,10 +156,12 @@ export class Coordinator {
     const partition = this.#partitionOf(operation);
     const replica = this.#voter(partition);
     const refusal = replica === undefined ? undefined : this.#refusal(operation, replica);
-    if (replica !== undefined && refusal === undefined)
-      return this.#startWait.isHolding
-        ? this.#admitAtStart(operation, options, replica, mayForward, done)
+    if (replica !== undefined && refusal === undefined) {
+      if (this.#startWait.isHolding) return this.#admitAtStart(operation, options, replica, mayForward, done);
+      return this.#environment.commit.prefetcher.isOn
+        ? this.#admitWithRows(operation, options, replica, mayForward, done)
         : this.#admit(operation, options, replica, mayForward, done);
+    }
     if (mayForward) return this.#forward(operation, options, partition, refusal, done);
     done(refusal ?? failure("NOT_READY", "this node does not hold the key's partition; nothing was done"));
   }
@@ -229,6 +238,23 @@ export class Coordinator {
       const hasWaitedInVain = this.#startWait.isAwaiting || timeoutMs === 0;
       if (hasWaitedInVain && isWrite(operation)) done(CLOCK_UNCHECKED);
       else this.#admit(operation, left, replica, mayForward, done);
+    });
+  }
+
+  /** See `PrefetchWait`. */
+  #admitWithRows(
+    operation: Operation,
+    options: OperationOptions,
+    replica: PartitionReplica,
+    mayForward: boolean,
+    done: (outcome: Outcome) => void,
+  ): void {
+    this.#prefetchWait.hold(operation, replica.partition, options.timeoutMs, (timeoutMs) => {
+      if (typeof timeoutMs !== "number") return done(timeoutMs);
+      const left = { ...options, timeoutMs };
+      if (this.#isStillFit(operation, replica) && !this.#startWait.isHolding)
+        this.#admit(operation, left, replica, mayForward, done);
+      else this.#execute(operation, left, mayForward, done);
     });
   }
 

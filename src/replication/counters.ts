@@ -35,6 +35,8 @@ export const COUNTER_HELP = {
   log_entries_trimmed: "Entries removed from the logs of partitions.",
   messages_dropped: "Messages to peers that were dropped, because the queue of their link was full.",
   operations_forwarded: "Operations passed on to a replica on another node.",
+  operations_prefetched: "Operations that have waited for a thread to read their rows from the disk.",
+  operations_shed: "Operations that were refused, because the disk did not get to their rows in time.",
   partitions_scrubbed: "Times that the rows of a partition were read from the disk to check them.",
   read_repairs: "Repairs that reads have begun, because replicas differed.",
   write_reminders: "Times that a replica was reminded of a write that had waited for it for unusually long.",

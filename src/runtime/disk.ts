@@ -2,6 +2,8 @@ import type { Store, StoreError } from "./store.js";
 
 /** The tables of a store that stay open unless its operator says otherwise. Each counts with up to 2 MiB in the resident memory of the node. */
 export const USUAL_OPEN_TABLES = 256;
+/** So many threads get 8,000 reads a second from a disk that takes a millisecond for each. */
+export const USUAL_READ_THREADS = 8;
 
 /** The folder of one node: its store, and its mark. */
 export interface Disk {

@@ -10,12 +10,21 @@ import type { Timers } from "./timers.js";
 import type { Transport } from "./transport.js";
 
 export type { Clock } from "./clock.js";
-export { type MarkFile, USUAL_OPEN_TABLES } from "./disk.js";
-export { LinkedList, NumberMap, young } from "./in-flight.js";
+export { type MarkFile, USUAL_OPEN_TABLES, USUAL_READ_THREADS } from "./disk.js";
+export { type Link, LinkedList, NumberMap, young } from "./in-flight.js";
 export { type DrawnKnobs, KNOBS, type Knob, knob, withKnobs } from "./knobs.js";
 export type { Log } from "./log.js";
 export { SharedTimer, type Waiting } from "./shared-timer.js";
-export type { Change, Changes, Entry, KeyRange, PageLimits, Store, StoreSnapshot } from "./store.js";
+export type {
+  Change,
+  Changes,
+  Entry,
+  KeyRange,
+  PageLimits,
+  Store,
+  StoreReaders,
+  StoreSnapshot,
+} from "./store.js";
 export { listChanges, StoreError } from "./store.js";
 export type { Timer, Timers } from "./timers.js";
 export type { PeerAddress, PeerHello, Transport, TransportHandler } from "./transport.js";

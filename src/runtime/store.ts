@@ -1,13 +1,15 @@
 /**
  * An ordered map of bytes to bytes on one disk: what the core asks of LevelDB, and all that it asks.
  *
- * Reads of single keys are synchronous, because a promise costs several times the read. Writes are atomic batches.
+ * Reads of single keys are synchronous, because a promise costs several times the read. While they would wait for the disk, `readers` go first. Writes are atomic batches.
  * A batch is visible to reads at some point between the call of `write` and its callback; the layer above
  * (`storage/`) hides it until then.
  */
 export interface Store {
   /** The value of `key` as last written, or undefined. Throws `StoreError` when the disk fails. */
   get(key: Key): Buffer | undefined;
+  /** A store whose reads never wait for a disk has none. */
+  readonly readers?: StoreReaders | undefined;
   /** At most `limit` entries of `range`, in order, to `done`. Never calls back before it returns. */
   scan(range: KeyRange, limit: number, done: (error: StoreError | undefined, entries: Entry[]) => void): void;
   /**
@@ -39,6 +41,16 @@ export interface Store {
   whenSnapshotsMustEnd?(end: () => void): void;
   /** Closes it, and its snapshots; calls back when nothing more will touch the disk. Idempotent. */
   close(done: () => void): void;
+}
+
+/** Reads keys in the background, so that a later `get` of them does not wait for the disk. */
+export interface StoreReaders {
+  /** How many loads should be under way at most. It is 0 while `get` is fast. */
+  readonly loadsMax: number;
+  /** Up to so many keys are not worth more than one load. */
+  readonly keysPerLoad: number;
+  /** Has no result, and no failure: the `get` meets that. Never calls back before it returns. */
+  load(keys: readonly string[], done: () => void): void;
 }
 
 /**

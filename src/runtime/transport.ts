@@ -25,6 +25,8 @@ export interface Transport {
    * still has the former address of a node. A transport whose links need only one dial need not say.
    */
   isHalfLinked?(peerNumber: number): boolean;
+  /** The node begins to handle a frame, which may have waited since `onFrame`. Only the checks of the simulator need to know. */
+  noteTaken?(peerNumber: number, frame: Buffer): void;
   /** Closes one link, which is dialled again: for a peer that broke the protocol. */
   reset(peerNumber: number, reason: string): void;
   /** Closes every link; calls back when none is left. Idempotent. */

@@ -458,6 +458,8 @@ export class Simulation {
         frameDelivered: (from, to, frame, atMs) => {
           trace.bytes(from, to, frame, atMs);
           this.#stage.noteFrame(from, to, frame);
+        },
+        frameTaken: (from, to, frame, atMs) => {
           this.#doubtWatch.frameDelivered(from, to, frame);
           this.#told.frameDelivered(from, to, frame);
           this.#cutHints.frameDelivered(from, to, atMs);

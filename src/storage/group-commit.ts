@@ -15,7 +15,8 @@ import type { StoredEntries } from "../codec/index.js";
 import { knob, type Store, StoreError, type Timer, type Timers } from "../runtime/index.js";
 import { Batch } from "./batch.js";
 import { bytesOf, DurableSnapshot } from "./durable-snapshot.js";
-import { KeyScan } from "./key-scan.js";
+import { KeyScan, type RowOfKey } from "./key-scan.js";
+import { Prefetcher } from "./prefetcher.js";
 import { NOWHERE, RowCache } from "./row-cache.js";
 import { isRow, rowRange, type StoreKey, type StoreKeyRange } from "./store-keys.js";
 
@@ -45,6 +46,7 @@ interface Clear {
 }
 
 export class GroupCommit {
+  readonly prefetcher: Prefetcher;
   readonly #store: Store;
   readonly #timers: Timers;
   readonly #settings: GroupCommitSettings;
@@ -95,6 +97,12 @@ export class GroupCommit {
     this.#hooks = hooks;
     this.#cache = new RowCache(settings.cacheBytes, settings.cacheSeed);
     this.#filling = new Batch(settings.cacheSeed);
+    this.prefetcher = new Prefetcher(store.readers, {
+      isInMemory: (key) =>
+        this.#cache.has(key) || (this.#filling.writeOf(key) ?? this.#inFlight?.writeOf(key)) !== undefined,
+      endOfTurn: (task) => timers.endOfTurn(task),
+      guarded: (task) => this.#guarded(task),
+    });
     if (settings.fsync === "interval")
       this.#flushTimer = timers.every(settings.fsyncIntervalMs, () => this.#flush());
   }
@@ -314,14 +322,17 @@ export class GroupCommit {
   /**
    * Passes the keys of a range that have a value to `done`, in order and at most `limit`. Fewer than `limit` keys mean
    * that the range has no more. `done` may read the values in the same view, as long as it does so in the same turn.
+   *
+   * @param rowOf for the scan of an index: the row that `done` will read for a key, if any. The scan prefetches these rows
    */
   scanKeys(
     range: StoreKeyRange,
     limit: number,
     view: "pending" | "durable",
     done: (error: StoreError | undefined, keys: StoreKey[]) => void,
+    rowOf?: RowOfKey,
   ): void {
-    const scan = new KeyScan(range);
+    const scan = new KeyScan(range, rowOf);
     this.#scans.add(scan);
     this.#scanOn(scan, limit, view, (error, keys) => {
       this.#scans.delete(scan);
@@ -393,13 +404,13 @@ export class GroupCommit {
       // Whoever is told may read on from a store that is gone.
       this.#guarded(() => {
         if (problem !== undefined) return done(problem, []);
-        scan.take(
-          entries.map(([key]) => key.toString("latin1") as StoreKey),
-          entries.length === limit,
-        );
-        const keys = this.#present(scan, view);
-        if (keys.length >= limit || scan.isComplete) done(undefined, keys.slice(0, limit));
-        else this.#scanOn(scan, limit, view, done);
+        const stored = entries.map(([key]) => key.toString("latin1") as StoreKey);
+        scan.take(stored, entries.length === limit);
+        this.prefetcher.after(scan.rowsOf(stored), () => {
+          const keys = this.#present(scan, view);
+          if (keys.length >= limit || scan.isComplete) done(undefined, keys.slice(0, limit));
+          else this.#scanOn(scan, limit, view, done);
+        });
       });
     });
   }

@@ -4,6 +4,7 @@
  */
 export { bytesOf, type DurableSnapshot, storedRowsAfter } from "./durable-snapshot.js";
 export { type FsyncPolicy, GroupCommit } from "./group-commit.js";
+export { type Prefetch, Prefetcher } from "./prefetcher.js";
 export {
   addressOfChunk,
   aheadKey,

@@ -6,8 +6,12 @@
 import type { KeyRange } from "../runtime/index.js";
 import type { StoreKey, StoreKeyRange } from "./store-keys.js";
 
+/** The row to which the key of an index leads. */
+export type RowOfKey = (key: StoreKey) => StoreKey | undefined;
+
 export class KeyScan {
   readonly range: StoreKeyRange;
+  readonly #rowOf: RowOfKey | undefined;
   readonly #stored = new Set<StoreKey>();
   readonly #changed = new Set<StoreKey>();
   /** The last key up to which the store's keys are known. Undefined before its first answer. */
@@ -18,8 +22,9 @@ export class KeyScan {
     return this.range.isReverse === true;
   }
 
-  constructor(range: StoreKeyRange) {
+  constructor(range: StoreKeyRange, rowOf?: RowOfKey) {
     this.range = range;
+    this.#rowOf = rowOf;
   }
 
   /** Whether the store has no more keys in the range. */
@@ -42,6 +47,14 @@ export class KeyScan {
     for (const key of keys) this.#stored.add(key);
     this.#upTo = keys.at(-1) ?? this.#upTo;
     this.#isComplete = !isFull;
+  }
+
+  /** The rows that the caller will read for these keys. */
+  *rowsOf(keys: readonly StoreKey[]): Generator<StoreKey> {
+    for (const key of keys) {
+      const row = this.#rowOf?.(key);
+      if (row !== undefined) yield row;
+    }
   }
 
   /** Notes a key that a batch changes or has changed. */

@@ -165,10 +165,15 @@ export class RowCache {
     while (this.#bytes > this.bytesMax) this.#dropOldest();
   }
 
+  /** Whether the cache knows the record of a key, or that there is none. This does not count as a use. */
+  has(key: StoreKey): boolean {
+    const index = this.#indexes.get(partitionOfKey(key));
+    return index !== undefined && this.#slotOf(index, key) >= 0;
+  }
+
   /** Corrects the record of a key if the cache has one. */
   refresh(key: StoreKey, record: Buffer | undefined): void {
-    const index = this.#indexes.get(partitionOfKey(key));
-    if (index !== undefined && this.#slotOf(index, key) >= 0) this.set(key, record);
+    if (this.has(key)) this.set(key, record);
   }
 
   /** Forgets all keys of a range. It is usually a whole partition. */

@@ -7,7 +7,7 @@ export { withBytesLacking } from "./lacking-room.js";
 export type { Layout, Member, Move } from "./layout.js";
 export { hasSameReplicaSets, layoutDifferences } from "./layout-differences.js";
 export { LayoutError } from "./layout-error.js";
-export { MAX_CAPACITY, MAX_MBPS, MAX_REPLICAS_PER_REGION } from "./layout-fields.js";
+export { MAX_CAPACITY, MAX_MBPS, MAX_PARTITION_COUNT, MAX_REPLICAS_PER_REGION } from "./layout-fields.js";
 export {
   abortChange,
   advanceMoves,

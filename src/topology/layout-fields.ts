@@ -6,7 +6,7 @@ import { MEMBER_NUMBER_MAX } from "../causality/index.js";
 import type { Member, Move, MoveStep, RemovedMember, StagedChange } from "./layout.js";
 import { LayoutError } from "./layout-error.js";
 
-const MAX_PARTITION_COUNT = 65_536;
+export const MAX_PARTITION_COUNT = 65_536;
 export const MAX_REPLICAS_PER_REGION = 16;
 export const MAX_CAPACITY = 1_000;
 /** A terabit: no link of a node has more. */

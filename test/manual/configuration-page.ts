@@ -50,7 +50,10 @@ const SECTIONS: readonly (readonly [title: string, paths: RegExp])[] = [
     /^(?:max_hint_window_ms|hint_budget_mb|fallback_max_mb|catch_up_mb_per_second|copies_give_way)$/,
   ],
   ["Links between regions", /^compress_between_regions$/],
-  ["Memory, disk and requests", /^(?:row_cache_mb|open_tables|disk_reserve_mb|limits\..*|reflection)$/],
+  [
+    "Memory, disk and requests",
+    /^(?:row_cache_mb|open_tables|read_threads|disk_reserve_mb|limits\..*|reflection)$/,
+  ],
   ["Buckets", /^(?:buckets\..*|conflict_log_.*)$/],
   ["Log", /^log\./],
 ];

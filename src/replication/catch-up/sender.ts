@@ -4,8 +4,9 @@
  * and the snapshots of copies. While clients use this node, it rests between two pages of copies, as long as `LiveLoad` says.
  */
 import { type CatchUpPage, type CatchUpRequest, FEATURES } from "../../codec/index.js";
-import { buildPage } from "../../replica/index.js";
+import { buildPage, PAGE_POINTERS, rowsOfLog } from "../../replica/index.js";
 import { knob, type Timer } from "../../runtime/index.js";
+import type { StoreKey } from "../../storage/index.js";
 import type { Environment } from "../environment.js";
 import { LogReaders } from "../hints/log-readers.js";
 import { ServedCopies } from "./served-copies.js";
@@ -52,6 +53,8 @@ export class CatchUpSender {
   #rest: Timer | undefined;
   /** How long the last page of a copy took, from the disk to the link. */
   #pageMs = 0;
+  /** How many entries the next page of a log is likely to have. With large values, these are few. */
+  #logPageEntries = PAGE_POINTERS;
   #isDue = false;
 
   constructor(environment: Environment, hooks: SenderHooks, pageBytes: number) {
@@ -104,13 +107,22 @@ export class CatchUpSender {
     if (this.#isDue || this.#next < 0) return;
     this.#isDue = true;
     this.#environment.timers.endOfTurn(() => {
-      this.#isDue = false;
       const at = this.#next;
       const [next] = at < 0 ? [] : this.#asked.splice(at, 1);
-      if (next?.request.copy !== undefined) this.#restAfterCopy();
-      this.#serveSoon();
-      if (next !== undefined) this.#serve(next);
+      this.#environment.commit.prefetcher.after(this.#rowsOf(next), () => {
+        this.#isDue = false;
+        if (next?.request.copy !== undefined) this.#restAfterCopy();
+        this.#serveSoon();
+        if (next !== undefined) this.#serve(next);
+      });
     });
+  }
+
+  /** Only a page of the log reads rows by their keys. */
+  *#rowsOf(asked: Asked | undefined): Generator<StoreKey> {
+    if (asked === undefined || asked.request.copy !== undefined || asked.request.rows !== undefined) return;
+    const replica = this.#environment.replica(asked.request.partition);
+    if (replica !== undefined) yield* rowsOfLog(replica, asked.request).take(this.#logPageEntries);
   }
 
   /** The place of the first request that may be served now, or -1. Replicas that lack a few writes do not wait for copies. */
@@ -159,6 +171,8 @@ export class CatchUpSender {
       if (body.kind === "log" && !(body.isLast && isTaken))
         this.readers.reading(partition, from, request.position, body.target);
       else this.readers.done(partition, from);
+      if (body.kind === "log")
+        this.#logPageEntries = Math.max(body.entries.length, body.isLast ? this.#logPageEntries : 1);
       if (body.kind === "copy") this.#pageMs = clock.monotonicMs() - startedAtMs;
       return isTaken;
     };

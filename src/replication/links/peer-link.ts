@@ -21,7 +21,7 @@ import type { Fill } from "../bounds.js";
 import { BULK_QUEUE_BYTES_MAX, BulkLane, InFlightBytes } from "./lanes.js";
 
 /** Bytes that a peer may send before it hears that they were taken off the link. */
-const CREDIT_WINDOW_BYTES = 4 * 1024 * 1024;
+export const CREDIT_WINDOW_BYTES = 4 * 1024 * 1024;
 /** Taken bytes are reported once they come to this part of the window. */
 const CREDIT_STEP = 1 / 16;
 /** A frame is closed once it has so many: heartbeats wait behind one frame at most. */

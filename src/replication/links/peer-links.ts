@@ -12,10 +12,12 @@ import {
   readFrame,
 } from "../../codec/index.js";
 import type { Clock, Log, Runtime, Timers, Transport } from "../../runtime/index.js";
+import type { Prefetcher } from "../../storage/index.js";
 import type { Fill } from "../bounds.js";
 import type { Counters } from "../counters.js";
 import { HeldAnswers } from "./held-answers.js";
 import { PeerLink, SHORT_BYTES_MAX } from "./peer-link.js";
+import { WaitingFrames } from "./waiting-frames.js";
 
 /** Messages that answer a request. */
 export type Reply =
@@ -49,13 +51,17 @@ interface LinkEvents {
 }
 
 export class PeerLinks {
+  /** While the messages of a frame are handled: how long it has waited for its rows. Otherwise 0. */
+  waitedMs = 0;
   readonly #transport: Transport;
   readonly #timers: Timers;
   readonly #clock: Clock;
   readonly #log: Log;
   readonly #counters: Counters;
   readonly #held: HeldAnswers;
+  readonly #prefetcher: Prefetcher | undefined;
   readonly #links = new Map<number, PeerLink>();
+  readonly #waiting = new Map<number, WaitingFrames>();
   readonly #sentBytes = new Map<number, number>();
   /** By peer, the bytes that had come over its link when its last frame was whole. */
   readonly #wholeBytes = new Map<number, number>();
@@ -66,7 +72,9 @@ export class PeerLinks {
   constructor(
     { transport, timers, clock, log }: Pick<Runtime, "transport" | "timers" | "clock" | "log">,
     counters: Counters,
+    prefetcher?: Prefetcher,
   ) {
+    this.#prefetcher = prefetcher;
     this.#transport = transport;
     this.#timers = timers;
     this.#clock = clock;
@@ -97,9 +105,9 @@ export class PeerLinks {
     return this.#transport.receivedBytes(peer);
   }
 
-  /** Something of the peer has come since its last whole frame: most likely the beginning of a long one. */
+  /** Something of the peer has come, and is not handled yet: the beginning of a long frame, or frames that wait for their rows. */
   isReceiving(peer: number): boolean {
-    return this.receivedBytes(peer) > (this.#wholeBytes.get(peer) ?? 0);
+    return this.receivedBytes(peer) > (this.#wholeBytes.get(peer) ?? 0) || this.#hasWaitingFrames(peer);
   }
 
   /** For people: why there is no link to the peer. Undefined if there is one, or if nothing is known. */
@@ -144,7 +152,13 @@ export class PeerLinks {
     this.#link(peer).up();
   }
 
+  /** Call it when the transport reports the end of a link, before anybody else hears of that. */
+  takeLastFrames(peer: number): void {
+    this.#waiting.get(peer)?.end();
+  }
+
   down(peer: number): void {
+    this.#waiting.get(peer)?.drop();
     this.#held.forget(this.#link(peer));
     this.#link(peer).down();
   }
@@ -152,6 +166,7 @@ export class PeerLinks {
   /** Closes the link; it is dialled again. */
   reset(peer: number, reason: string): void {
     this.#log.warn({ peer, reason }, "closing a link");
+    this.#waiting.get(peer)?.drop();
     this.#transport.reset(peer, reason);
   }
 
@@ -240,6 +255,25 @@ export class PeerLinks {
 
   receive(peer: number, frame: Buffer): void {
     this.#wholeBytes.set(peer, this.receivedBytes(peer));
+    const prefetcher = this.#prefetcher;
+    if (prefetcher === undefined || !(prefetcher.isOn || this.#hasWaitingFrames(peer)))
+      return this.#handle(peer, frame);
+    const deliver = (ready: Buffer, waitedMs: number): void => {
+      this.waitedMs = waitedMs;
+      this.#handle(peer, ready);
+      this.waitedMs = 0;
+    };
+    this.#waiting
+      .getOrInsertComputed(peer, () => new WaitingFrames(prefetcher, this.#clock, deliver))
+      .add(frame);
+  }
+
+  #hasWaitingFrames(peer: number): boolean {
+    return (this.#waiting.get(peer)?.bytes ?? 0) > 0;
+  }
+
+  #handle(peer: number, frame: Buffer): void {
+    this.#transport.noteTaken?.(peer, frame);
     const link = this.#link(peer);
     let isUrgent = false;
     const take = (message: Message): void => {

@@ -102,7 +102,7 @@ function countNamed(changes: readonly Change[]): number {
   return changes.reduce((sum, { action }) => sum + ("members" in action ? action.members.length : 1), 0);
 }
 
-function* namedRows(address: KeyAddress, changes: readonly Change[]): Generator<RowKey> {
+export function* namedRows(address: KeyAddress, changes: readonly Change[]): Generator<RowKey> {
   for (const { action, path } of changes)
     if (action.kind !== "clear")
       for (const member of membersOf(action)) yield rowOf(address, path, action, member);

@@ -8,7 +8,13 @@
 import { accessSync, constants, existsSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { Level } from "level";
-import { type Disk, type MarkFile, type StoreOpened, USUAL_OPEN_TABLES } from "../disk.js";
+import {
+  type Disk,
+  type MarkFile,
+  type StoreOpened,
+  USUAL_OPEN_TABLES,
+  USUAL_READ_THREADS,
+} from "../disk.js";
 import type { Log } from "../log.js";
 import { type Store, StoreError } from "../store.js";
 import { copyAside, createDurably, flushFiles } from "./durable-files.js";
@@ -40,6 +46,7 @@ import { LevelStore } from "./level/level-store.js";
 import type { Pace } from "./level/level-table.js";
 import { findDamagedTable, TableCheck, tablesIn } from "./level/level-tables.js";
 import { blockTextLog } from "./level/level-text-log.js";
+import { ReadThreads } from "./level/read-threads.js";
 import { makeFolder } from "./make-folder.js";
 import { NodeMarkFile } from "./node-mark-file.js";
 import { bytesOf, filesIn } from "./store-files.js";
@@ -52,6 +59,15 @@ const ACCEPTANCE = "accept-missing";
 export function mayStartWithoutFiles(folder: string): boolean {
   return [ACCEPTANCE, REPAIR_MARKER, join("store", "lost")].some((name) => existsSync(join(folder, name)));
 }
+
+interface StoreTuning {
+  /** How many tables of the store stay open. */
+  readonly openTables: number;
+  /** How many threads may prefetch rows. */
+  readonly readThreads: number;
+}
+
+const USUAL_TUNING: StoreTuning = { openTables: USUAL_OPEN_TABLES, readThreads: USUAL_READ_THREADS };
 
 export class NodeDisk implements Disk {
   readonly #folder: string;
@@ -66,7 +82,7 @@ export class NodeDisk implements Disk {
   readonly #lock: FolderLock;
   readonly #history: FolderHistory;
   readonly #log: Log;
-  readonly #openTables: number;
+  readonly #tuning: StoreTuning;
   #busyWith: string | undefined;
   /** What had to be free for the last thing that was tried. */
   #neededBytes = 0;
@@ -77,10 +93,9 @@ export class NodeDisk implements Disk {
    * Nothing is touched until the store is opened or the mark is used.
    *
    * @param history is shared by all tries of this process to open the folder
-   * @param openTables how many tables of the store stay open
    */
-  constructor(folder: string, log: Log, history = new FolderHistory(folder), openTables = USUAL_OPEN_TABLES) {
-    this.#openTables = openTables;
+  constructor(folder: string, log: Log, history = new FolderHistory(folder), tuning = USUAL_TUNING) {
+    this.#tuning = tuning;
     this.#history = history;
     this.#folder = folder;
     this.#log = log;
@@ -339,7 +354,12 @@ export class NodeDisk implements Disk {
     if (found.kind === "none") makeFolder(this.#storeFolder);
     const wasUnchecked = existsSync(this.#uncheckedMarker);
     createDurably(this.#uncheckedMarker);
-    const options = { ...levelOptions(this.#openTables), createIfMissing: found.kind === "none" };
+    const { openTables, readThreads } = this.#tuning;
+    const options = {
+      ...levelOptions(openTables),
+      createIfMissing: found.kind === "none",
+      multithreading: readThreads > 0,
+    };
     const unblock = blockTextLog(this.#storeFolder, options.createIfMissing);
     const database = new Level<Buffer, Buffer>(this.#storeFolder, options);
     const forgetMarker = (): void => rmSync(this.#uncheckedMarker, { force: true });
@@ -397,6 +417,13 @@ export class NodeDisk implements Disk {
       throw error;
     }
     if (isDisordered) await this.#compact(database, store);
+    if (readThreads > 0)
+      store.readers = new ReadThreads(
+        this.#storeFolder,
+        (key) => database.getSync(key),
+        readThreads,
+        this.#log,
+      );
     check.start({
       passed: forgetMarker,
       damaged: (name) => {

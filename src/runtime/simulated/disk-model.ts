@@ -6,6 +6,7 @@ import type { VirtualTime } from "./virtual-time.js";
 /** What a disk is asked to do, and how long it takes over it, in milliseconds. */
 const DURATIONS_MS = {
   open: { low: 2, high: 20 },
+  load: { low: 0.1, high: 2 },
   scan: { low: 0.05, high: 0.5 },
   write: { low: 0.02, high: 0.2 },
   sync: { low: 0.3, high: 3 },

@@ -22,12 +22,14 @@ const DEFAULT_LATENCY: RegionLatency = (from, to) =>
 interface NetworkOptions {
   readonly latency?: RegionLatency | undefined;
   readonly onFrame?: FrameWatcher | undefined;
+  readonly onTaken?: FrameWatcher | undefined;
 }
 
 type CutDirection = "both" | "a-to-b";
 
 export class SimulatedNetwork implements NetworkPort {
   readonly onFrame: FrameWatcher | undefined;
+  readonly onTaken: FrameWatcher | undefined;
   readonly #time: VirtualTime;
   readonly #random: SeededRandom;
   readonly #latency: RegionLatency;
@@ -45,6 +47,7 @@ export class SimulatedNetwork implements NetworkPort {
     this.#random = random;
     this.#latency = options.latency ?? DEFAULT_LATENCY;
     this.onFrame = options.onFrame;
+    this.onTaken = options.onTaken;
   }
 
   /** A transport for one process of the node `number`, which lies in `region`. */

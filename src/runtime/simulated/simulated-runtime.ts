@@ -27,8 +27,10 @@ interface LogLine {
  * the world.
  */
 export interface WorldObserver {
-  /** A frame reached the node `to`, whose process takes it now. */
+  /** A frame reached the process of the node `to`. */
   frameDelivered(from: number, to: number, frame: Buffer, atMs: number): void;
+  /** The node handles the frame now. That is later if the frame has waited for its rows. */
+  frameTaken?(from: number, to: number, frame: Buffer, atMs: number): void;
   /** A batch of `node` is written, and flushed when `isSynced`. Its keys are latin1 text, a byte a character. */
   batchWritten(node: number, batch: Batch, isSynced: boolean, atMs: number): void;
   /** See `StoreWatcher`. */
@@ -65,7 +67,8 @@ export class SimulatedWorld {
     this.observer = options.observer;
     this.network = new SimulatedNetwork(this.time, this.random.split("network"), {
       latency: options.latency,
-      onFrame: this.#frameWatcher(),
+      onFrame: this.#frameWatcher("frameDelivered"),
+      onTaken: this.#frameWatcher("frameTaken"),
     });
     this.onLog = (line) => {
       options.onLog?.(line);
@@ -83,9 +86,9 @@ export class SimulatedWorld {
     return host;
   }
 
-  #frameWatcher(): FrameWatcher | undefined {
+  #frameWatcher(event: "frameDelivered" | "frameTaken"): FrameWatcher | undefined {
     const { observer, time } = this;
-    return observer && ((from, to, frame) => observer.frameDelivered(from, to, frame, time.nowMs));
+    return observer && ((from, to, frame) => observer[event]?.(from, to, frame, time.nowMs));
   }
 }
 

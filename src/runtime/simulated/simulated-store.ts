@@ -3,6 +3,7 @@
  * outlive it. A batch becomes visible when the write begins or when it ends, by chance, and fails the way LevelDB
  * does: with an unknown outcome, and every later write with it.
  */
+import { knob } from "../knobs.js";
 import {
   type Changes,
   type Entry,
@@ -14,6 +15,7 @@ import {
 } from "../store.js";
 import type { DiskModel } from "./disk-model.js";
 import { toKey } from "./ordered-bytes.js";
+import { SimulatedReaders } from "./simulated-readers.js";
 import { SimulatedSnapshot } from "./simulated-snapshot.js";
 import type { SimulatedTimers } from "./simulated-timers.js";
 import { type Batch, type StoreContents, toBatch } from "./store-contents.js";
@@ -44,6 +46,7 @@ interface StoreHooks {
 }
 
 export class SimulatedStore implements Store {
+  readonly readers: SimulatedReaders | undefined;
   readonly #contents: StoreContents;
   readonly #model: DiskModel;
   readonly #process: SimulatedTimers;
@@ -61,6 +64,8 @@ export class SimulatedStore implements Store {
     this.#model = model;
     this.#process = process;
     this.#hooks = hooks;
+    const threads = knob("read-threads", 0);
+    this.readers = threads > 0 ? new SimulatedReaders(threads, model, process) : undefined;
   }
 
   get(key: Key): Buffer | undefined {

@@ -26,6 +26,8 @@ export interface NetworkPort {
   readonly nowMs: number;
   /** Shown each frame as it is delivered. */
   readonly onFrame: FrameWatcher | undefined;
+  /** Shown each frame as its node begins to handle it. */
+  readonly onTaken: FrameWatcher | undefined;
 }
 
 export type FrameWatcher = (from: number, to: number, frame: Buffer) => void;
@@ -102,6 +104,10 @@ export class SimulatedTransport implements Transport {
   /** Only a slow line counts them. Elsewhere, frames arrive whole. */
   receivedBytes(peerNumber: number): number {
     return this.#links.get(peerNumber)?.other?.carriedBytes ?? 0;
+  }
+
+  noteTaken(peerNumber: number, frame: Buffer): void {
+    this.#port.onTaken?.(peerNumber, this.number, frame);
   }
 
   reset(peerNumber: number): void {

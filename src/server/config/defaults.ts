@@ -1,5 +1,5 @@
 /** The values of settings that no source sets, in the shape of the configuration file. */
-import { USUAL_OPEN_TABLES } from "../../runtime/index.js";
+import { USUAL_OPEN_TABLES, USUAL_READ_THREADS } from "../../runtime/index.js";
 import { DEFAULT_LIMITS } from "../limits.js";
 import type { Settings } from "./schema.js";
 
@@ -20,6 +20,7 @@ export const DEFAULTS = {
   disk_reserve_mb: 256,
   row_cache_mb: 64,
   open_tables: USUAL_OPEN_TABLES,
+  read_threads: USUAL_READ_THREADS,
   conflict_log_records: 10_000,
   conflict_log_mb: 16,
   limits: {

@@ -16,6 +16,7 @@ type Later = Pick<
   | "isRejoining"
   | "logWindowMs"
   | "openTables"
+  | "readThreads"
 >;
 
 export interface GivenConfig extends Omit<ServerConfig, keyof Later | "log">, Partial<Later> {
@@ -34,6 +35,7 @@ export function completeConfig(given: GivenConfig): ServerConfig {
     isRejoining: false,
     logWindowMs: given.requestIdWindowMs,
     openTables: DEFAULTS.open_tables,
+    readThreads: DEFAULTS.read_threads,
     ...given,
     log: { slowFromMs: DEFAULTS.log.slow_ms, ...given.log },
   };

@@ -49,6 +49,7 @@ export function resolveConfig(settings: Settings): ServerConfig {
     diskReserveBytes: (settings.disk_reserve_mb ?? DEFAULTS.disk_reserve_mb) * 2 ** 20,
     rowCacheBytes: (settings.row_cache_mb ?? DEFAULTS.row_cache_mb) * 2 ** 20,
     openTables: settings.open_tables ?? DEFAULTS.open_tables,
+    readThreads: settings.read_threads ?? DEFAULTS.read_threads,
     conflictLog: conflictLogOf(settings),
     limits: limitsOf(settings, report),
     log: {

@@ -34,6 +34,7 @@ const HIGHEST_DISK_RESERVE_MB = 1_000_000;
 /** LevelDB takes no fewer than 64, and not quite 50,000. */
 const FEWEST_OPEN_TABLES = 64;
 const MOST_OPEN_TABLES = 49_000;
+const MOST_READ_THREADS = 64;
 /** 142,000 years, which is also the longest time to live that a write may ask for. */
 const LONGEST_TTL_MS = 2 ** 52;
 const HIGHEST_CONFLICT_LOG_RECORDS = 1_000_000;
@@ -355,6 +356,11 @@ export const settingsSchema = z.strictObject({
     .optional()
     .describe(
       "How many tables of its store the node keeps open. A gigabyte has about 500. [A store with more tables](operating.md#a-large-store) is slower to read.",
+    ),
+  read_threads: whole(0, MOST_READ_THREADS)
+    .optional()
+    .describe(
+      "Most threads that [prefetch rows](operating.md#a-store-that-exceeds-the-memory) while reads wait for the disk. With 0, the node stops for each such read.",
     ),
   conflict_log_records: whole(1, HIGHEST_CONFLICT_LOG_RECORDS)
     .optional()

@@ -103,6 +103,7 @@ export interface ServerConfig {
   readonly rowCacheBytes: number;
   /** How many tables of the store stay open. */
   readonly openTables: number;
+  readonly readThreads: number;
   readonly conflictLog: ConflictLogSettings;
   readonly limits: Limits;
   readonly log: {

@@ -89,7 +89,7 @@ export function realNodes(
     const clock = new PauseWatchingClock();
     try {
       const [timers, random] = [new NodeTimers(), new NodeRandom()];
-      const disk = new NodeDisk(config.dataFolder, log, history, config.openTables);
+      const disk = new NodeDisk(config.dataFolder, log, history, config);
       const runtime = { clock, timers, random, disk, transport, log };
       const layout = layoutAt(peerPort);
       const placed = { layout, minimumIncarnation, peerAddressOverrides: peerAddresses() };

@@ -80,6 +80,7 @@ export class MessageFaults {
         queuedBytes: (peer) => transport.queuedBytes(peer),
         receivedBytes: (peer) => transport.receivedBytes(peer),
         problem: (peer) => transport.problem(peer),
+        noteTaken: (peer, frame) => transport.noteTaken?.(peer, frame),
         reset: (peer, reason) => transport.reset(peer, reason),
         close: (done) => transport.close(done),
         send: (peer, frame) => {

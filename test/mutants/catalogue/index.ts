@@ -11,6 +11,7 @@ import { EXPIRING } from "./expiring.js";
 import { GUARDING } from "./guarding.js";
 import { MERGING } from "./merging.js";
 import { MOVING } from "./moving.js";
+import { PREFETCHING } from "./prefetching.js";
 import { READING } from "./reading.js";
 import { REMOVING } from "./removing.js";
 import { RUNNING } from "./running.js";
@@ -36,6 +37,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...ADMITTING,
   ...MOVING,
   ...RUNNING,
+  ...PREFETCHING,
   ...CALLING,
   ...GUARDING,
 ];

@@ -503,7 +503,7 @@ export const RUNNING: readonly Mutant[] = [
     edits: [
       {
         file: "src/server/host/node-builder.ts",
-        find: "log, history, config.openTables);",
+        find: "log, history, config);",
         replace: "log, history);",
       },
     ],

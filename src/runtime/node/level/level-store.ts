@@ -21,6 +21,7 @@ import { readFirst } from "./level-iterator.js";
 import { atThisMoment } from "./level-moment.js";
 import { OpenSnapshots } from "./level-open-snapshots.js";
 import { LevelSnapshot } from "./level-snapshot.js";
+import type { ReadThreads } from "./read-threads.js";
 
 const NO_KEY = Buffer.alloc(0);
 
@@ -66,6 +67,8 @@ const CLEARED_AT_ONCE = 20_000;
 const REPLACED_BYTES_MIN = 8 * 1024 * 1024;
 
 export class LevelStore implements Store {
+  /** Its owner sets them before the first use. They are closed with the store. */
+  readers: ReadThreads | undefined;
   readonly #database: LevelDatabase;
   readonly #events: StoreEvents;
   readonly #compactor: RangeCompactor;
@@ -125,7 +128,8 @@ export class LevelStore implements Store {
       throw this.#refusal;
     }
     try {
-      return this.#database.getSync(bytesOfKey(key));
+      const bytes = bytesOfKey(key);
+      return this.readers === undefined ? this.#database.getSync(bytes) : this.readers.read(bytes);
     } catch (error) {
       throw this.#notedRead(toStoreError(error, "cannot read from the store"));
     }
@@ -211,6 +215,7 @@ export class LevelStore implements Store {
     this.#compactor.stop();
     this.#snapshots.close();
     this.#events.closing();
+    await this.readers?.close();
     await this.#database
       .close()
       .then(() => this.#events.closed())

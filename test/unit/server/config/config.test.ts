@@ -114,6 +114,7 @@ describe("settings", () => {
       hintBudgetBytes: 2 ** 30,
       diskReserveBytes: 256 * 2 ** 20,
       openTables: 256,
+      readThreads: 8,
       fallbackBytesMax: 2 ** 26,
       catchUpBytesPerSecond: 2 ** 26,
       copiesGiveWay: true,

@@ -1,0 +1,92 @@
+/**
+ * Holds an operation back until its rows are prefetched. If more operations come than the disk can serve, those that have waited too long are
+ * refused before the disk reads anything for them. The others keep most of their time, so the disk does not work for clients that have given up.
+ */
+import { encodeRowKey, type RowKey } from "../codec/index.js";
+import { knob, SharedTimer } from "../runtime/index.js";
+import { rowStoreKey } from "../storage/index.js";
+import type { Environment } from "./environment.js";
+import { failure } from "./operations/failures.js";
+import { type Failure, isWrite, type Operation } from "./operations/operation.js";
+import { writesOf } from "./writes/atomic-batch.js";
+import { namedRows } from "./writes/update-edits.js";
+
+/** An operation waits for this part of its timeout. It has to be less than a third, because the SDK then sends a write again. */
+const QUEUED_PART = 1 / 4;
+/** Further rows of a large batch are read when they are needed. */
+const OPERATION_ROWS_MAX = 1_000;
+/** While so many rows wait, an operation that would add to them is refused at once. */
+const QUEUED_ROWS_MAX = 65_536;
+
+export const DISK_BUSY = failure(
+  "NOT_READY",
+  "the disk of this node does not keep up with what is to be read; nothing was done, try again later or use another node",
+);
+
+export class PrefetchWait {
+  readonly #environment: Pick<Environment, "clock" | "commit" | "counters">;
+  readonly #timer: SharedTimer;
+
+  constructor(environment: Pick<Environment, "clock" | "commit" | "counters" | "timers">) {
+    this.#environment = environment;
+    this.#timer = new SharedTimer(environment);
+  }
+
+  /** Calls back with the rest of the timeout, or with a refusal. It does so at once if the rows are in memory. */
+  hold(
+    operation: Operation,
+    partition: number,
+    timeoutMs: number,
+    done: (leftMs: number | Failure) => void,
+  ): void {
+    const { clock, commit, counters } = this.#environment;
+    const { prefetcher } = commit;
+    const refuse = (): void => {
+      counters.add("operations_shed");
+      done(DISK_BUSY);
+    };
+    const keys = rowsOf(operation)
+      .take(OPERATION_ROWS_MAX)
+      .map((rowKey) => rowStoreKey(partition, rowKey));
+    const isFull = prefetcher.size >= knob("prefetched-rows", QUEUED_ROWS_MAX);
+    const nowMs = clock.monotonicMs();
+    const endMs = nowMs + timeoutMs;
+    const prefetch = prefetcher.fetch(keys, "client", () => {
+      this.#timer.delete(waiting);
+      const leftMs = endMs - clock.monotonicMs();
+      if (leftMs > 0) done(leftMs);
+      else refuse();
+    });
+    if (prefetch === undefined) return done(timeoutMs);
+    const waiting = {
+      wakeAtMs: nowMs + timeoutMs * QUEUED_PART,
+      wake: (): void => {
+        if (prefetch.left === 0) return;
+        // Under overload, reads begin shortly before this moment. If their operations were refused, too, the disk would serve nobody.
+        if (prefetch.hasBegun && waiting.wakeAtMs < endMs) {
+          waiting.wakeAtMs = endMs;
+          return this.#timer.add(waiting);
+        }
+        prefetcher.cancel(prefetch);
+        refuse();
+      },
+    };
+    counters.add("operations_prefetched");
+    if (isFull) waiting.wake();
+    else this.#timer.add(waiting);
+  }
+}
+
+/** The rows that an operation names. Those of a range are found by a scan, which takes place on another thread anyway. */
+function* rowsOf(operation: Operation): Generator<RowKey> {
+  if (operation.kind === "get") {
+    const { address, element } = operation;
+    yield encodeRowKey(address.type, address.bucket, address.key, element);
+  }
+  if (!isWrite(operation)) return;
+  for (const write of writesOf(operation)) {
+    const { address } = write;
+    if (write.kind === "update") yield* namedRows(address, write.changes);
+    else yield encodeRowKey(address.type, address.bucket, address.key);
+  }
+}
