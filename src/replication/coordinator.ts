@@ -35,7 +35,7 @@ import { encodeOperation } from "./operations/operation-codec.js";
 import { decodeOutcome } from "./operations/outcome-codec.js";
 import { countAvailable, requiredCount } from "./operations/quorum.js";
 import { StartWait } from "./operations/start-wait.js";
-import { DISK_BUSY, PrefetchWait } from "./prefetch-wait.js";
+import { PrefetchWait } from "./prefetch-wait.js";
 import type { ReadCoordinator } from "./reads/read-coordinator.js";
 import type { Sessions } from "./reads/sessions.js";
 import { addressOf, batchProblem, ofItem } from "./writes/atomic-batch.js";
@@ -124,7 +124,7 @@ export class Coordinator {
   executeForwarded(operation: Operation, options: OperationOptions, done: (outcome: Outcome) => void): void {
     const { links, live } = this.#environment;
     const timeoutMs = options.timeoutMs - links.waitedMs;
-    if (links.waitedMs > 0 && timeoutMs <= 0) return done(DISK_BUSY);
+    if (links.waitedMs > 0 && timeoutMs <= 0) return done(this.#prefetchWait.shed());
     const left = links.waitedMs > 0 ? { ...options, timeoutMs } : options;
     const tooLate = this.#pauseRefusal(operation, left);
     if (tooLate !== undefined) return done(tooLate);
@@ -249,7 +249,7 @@ export class Coordinator {
     mayForward: boolean,
     done: (outcome: Outcome) => void,
   ): void {
-    this.#prefetchWait.hold(operation, replica.partition, options.timeoutMs, (timeoutMs) => {
+    this.#prefetchWait.hold(operation, replica.partition, options, (timeoutMs) => {
       if (typeof timeoutMs !== "number") return done(timeoutMs);
       const left = { ...options, timeoutMs };
       if (this.#isStillFit(operation, replica) && !this.#startWait.isHolding)

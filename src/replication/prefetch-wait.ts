@@ -7,73 +7,86 @@ import { knob, SharedTimer } from "../runtime/index.js";
 import { rowStoreKey } from "../storage/index.js";
 import type { Environment } from "./environment.js";
 import { failure } from "./operations/failures.js";
-import { type Failure, isWrite, type Operation } from "./operations/operation.js";
+import { type Failure, isWrite, type Operation, type OperationOptions } from "./operations/operation.js";
 import { writesOf } from "./writes/atomic-batch.js";
 import { namedRows } from "./writes/update-edits.js";
 
 /** An operation waits for this part of its timeout. It has to be less than a third, because the SDK then sends a write again. */
 const QUEUED_PART = 1 / 4;
+/** One page of a catch-up can hold the frames of its peer up for so long. */
+const USUAL_BACKLOG_MS = 500;
 /** Further rows of a large batch are read when they are needed. */
 const OPERATION_ROWS_MAX = 1_000;
 /** While so many rows wait, an operation that would add to them is refused at once. */
 const QUEUED_ROWS_MAX = 65_536;
 
-export const DISK_BUSY = failure(
+const DISK_BUSY = failure(
   "NOT_READY",
   "the disk of this node does not keep up with what is to be read; nothing was done, try again later or use another node",
 );
 
+type WaitEnvironment = Pick<Environment, "clock" | "commit" | "counters" | "links" | "timers">;
+
 export class PrefetchWait {
-  readonly #environment: Pick<Environment, "clock" | "commit" | "counters">;
+  readonly #environment: WaitEnvironment;
   readonly #timer: SharedTimer;
 
-  constructor(environment: Pick<Environment, "clock" | "commit" | "counters" | "timers">) {
+  constructor(environment: WaitEnvironment) {
     this.#environment = environment;
     this.#timer = new SharedTimer(environment);
+  }
+
+  /** Counts an operation as refused for the sake of the disk, and returns its outcome. */
+  shed(): Failure {
+    this.#environment.counters.add("operations_shed");
+    return DISK_BUSY;
   }
 
   /** Calls back with the rest of the timeout, or with a refusal. It does so at once if the rows are in memory. */
   hold(
     operation: Operation,
     partition: number,
-    timeoutMs: number,
+    { timeoutMs, waits }: OperationOptions,
     done: (leftMs: number | Failure) => void,
   ): void {
-    const { clock, commit, counters } = this.#environment;
+    const { clock, commit, counters, links } = this.#environment;
     const { prefetcher } = commit;
-    const refuse = (): void => {
-      counters.add("operations_shed");
-      done(DISK_BUSY);
-    };
+    // The rows for peers go first, and their answers to this operation would wait behind these frames.
+    if (links.backlogMs > Math.max(USUAL_BACKLOG_MS, timeoutMs * QUEUED_PART)) return done(this.shed());
     const keys = rowsOf(operation)
       .take(OPERATION_ROWS_MAX)
-      .map((rowKey) => rowStoreKey(partition, rowKey));
+      .map((rowKey) => rowStoreKey(partition, rowKey))
+      .toArray();
     const isFull = prefetcher.size >= knob("prefetched-rows", QUEUED_ROWS_MAX);
-    const nowMs = clock.monotonicMs();
-    const endMs = nowMs + timeoutMs;
+    const fromMs = clock.monotonicMs();
+    const endMs = fromMs + timeoutMs;
+    const end = (isRead: boolean): void => {
+      const nowMs = clock.monotonicMs();
+      waits?.add("disk", undefined, fromMs, nowMs, isRead);
+      done(isRead && nowMs < endMs ? endMs - nowMs : this.shed());
+    };
     const prefetch = prefetcher.fetch(keys, "client", () => {
       this.#timer.delete(waiting);
-      const leftMs = endMs - clock.monotonicMs();
-      if (leftMs > 0) done(leftMs);
-      else refuse();
+      end(true);
     });
     if (prefetch === undefined) return done(timeoutMs);
+    const giveUp = (): void => {
+      prefetcher.cancel(prefetch);
+      end(false);
+    };
     const waiting = {
-      wakeAtMs: nowMs + timeoutMs * QUEUED_PART,
+      wakeAtMs: fromMs + timeoutMs * QUEUED_PART,
       wake: (): void => {
         if (prefetch.left === 0) return;
         // Under overload, reads begin shortly before this moment. If their operations were refused, too, the disk would serve nobody.
-        if (prefetch.hasBegun && waiting.wakeAtMs < endMs) {
-          waiting.wakeAtMs = endMs;
-          return this.#timer.add(waiting);
-        }
-        prefetcher.cancel(prefetch);
-        refuse();
+        if (!prefetch.hasBegun || waiting.wakeAtMs === endMs) return giveUp();
+        waiting.wakeAtMs = endMs;
+        this.#timer.add(waiting);
       },
     };
+    if (isFull) return giveUp();
     counters.add("operations_prefetched");
-    if (isFull) waiting.wake();
-    else this.#timer.add(waiting);
+    this.#timer.add(waiting);
   }
 }
 

@@ -156,11 +156,32 @@ it("a forwarded write is not applied if it has waited behind other frames for lo
   const { disk } = cluster.node("eu-2").host;
   cluster.begin("eu-1", putOf(shared, "v"), { consistency: ONE });
   untilSent("eu-1 eu-2 delta");
-  disk.slowFactor = 2_000;
+  disk.slowFactor = 1_000;
   cluster.runFor(5);
   disk.slowFactor = 1;
   const outcome = cluster.put("eu-1", foreign, "late", { consistency: ONE, timeoutMs: 150 });
   expect(outcome).toMatchObject({ kind: "failed", reason: "MAYBE_APPLIED" });
   cluster.runFor(10_000);
   expect([cluster.held("eu-2", shared), cluster.held("eu-2", foreign)]).toEqual([["v"], []]);
+  expect(cluster.counter("eu-2", "operations_shed")).toBe(1);
+});
+
+it("a replica whose disk is too slow for the writes of the others sends its clients away at once, and catches up later", () => {
+  const { cluster } = slowDisks(1);
+  const { disk } = cluster.node("eu-3").host;
+  disk.slowFactor = 400;
+  const writeFor = (steps: number, prefix: string): void => {
+    for (let count = 0; count < steps; count++) {
+      cluster.begin("eu-1", putOf(`${prefix}${count}`, "v"));
+      cluster.runFor(10);
+    }
+  };
+  writeFor(250, "a");
+  expect(cluster.begin("eu-3", getOf("k")).outcome).toMatchObject({ reason: "NOT_READY" });
+  expect(cluster.counter("eu-3", "catch_up_sessions")).toBe(0);
+  writeFor(500, "b");
+  // Without the end of the link, the frames of 750 writes would still wait.
+  expect(cluster.counter("eu-3", "catch_up_sessions")).toBeGreaterThan(0);
+  disk.slowFactor = 1;
+  cluster.converge();
 });

@@ -19,6 +19,12 @@ import { HeldAnswers } from "./held-answers.js";
 import { PeerLink, SHORT_BYTES_MAX } from "./peer-link.js";
 import { WaitingFrames } from "./waiting-frames.js";
 
+/**
+ * A link is closed once its frames wait this long for their rows. The peer then goes on without this node, and a catch-up brings its writes at the
+ * pace of the disk. Otherwise all answers of the peer would come ever later, while the node still counts as alive.
+ */
+const BACKLOG_MS_MAX = 3_000;
+
 /** Messages that answer a request. */
 export type Reply =
   | Extract<
@@ -263,9 +269,20 @@ export class PeerLinks {
       this.#handle(peer, ready);
       this.waitedMs = 0;
     };
-    this.#waiting
-      .getOrInsertComputed(peer, () => new WaitingFrames(prefetcher, this.#clock, deliver))
-      .add(frame);
+    const waiting = this.#waiting.getOrInsertComputed(
+      peer,
+      () => new WaitingFrames(prefetcher, this.#clock, deliver),
+    );
+    waiting.add(frame);
+    if (waiting.backlogMs > BACKLOG_MS_MAX)
+      this.reset(peer, "the disk of this node does not keep up with reading the rows that the peer names");
+  }
+
+  /** How long the oldest frame of any peer has waited for its rows. */
+  get backlogMs(): number {
+    let mostMs = 0;
+    for (const { backlogMs } of this.#waiting.values()) mostMs = Math.max(mostMs, backlogMs);
+    return mostMs;
   }
 
   #hasWaitingFrames(peer: number): boolean {

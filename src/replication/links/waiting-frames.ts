@@ -19,20 +19,22 @@ const WITH_ROWS = ["delta", "compare-request", "read-request", "repair-request",
 interface WaitingFrame {
   readonly frame: Buffer;
   readonly cameAtMs: number;
+  /** How long a pause of the process may have held it up before that. The clock soon forgets a pause. */
+  unreadMs: number;
   /** Undefined once the rows are there. */
   prefetch: Prefetch | undefined;
 }
 
 export class WaitingFrames {
   readonly #prefetcher: Prefetcher;
-  readonly #clock: Pick<Clock, "monotonicMs">;
+  readonly #clock: Pick<Clock, "monotonicMs" | "unreadMs">;
   readonly #deliver: (frame: Buffer, waitedMs: number) => void;
   readonly #frames = new LinkedList<WaitingFrame>();
   #bytes = 0;
 
   constructor(
     prefetcher: Prefetcher,
-    clock: Pick<Clock, "monotonicMs">,
+    clock: Pick<Clock, "monotonicMs" | "unreadMs">,
     deliver: (frame: Buffer, waitedMs: number) => void,
   ) {
     this.#prefetcher = prefetcher;
@@ -44,9 +46,20 @@ export class WaitingFrames {
     return this.#bytes;
   }
 
+  /** How long the oldest frame has waited. */
+  get backlogMs(): number {
+    const oldest = this.#frames.first?.item;
+    return oldest === undefined ? 0 : this.#clock.monotonicMs() - oldest.cameAtMs;
+  }
+
   /** Delivers the frame at once if neither it nor an earlier one has to wait. */
   add(frame: Buffer): void {
-    const waiting: WaitingFrame = { frame, cameAtMs: this.#clock.monotonicMs(), prefetch: undefined };
+    const waiting: WaitingFrame = {
+      frame,
+      cameAtMs: this.#clock.monotonicMs(),
+      unreadMs: 0,
+      prefetch: undefined,
+    };
     waiting.prefetch = this.#prefetcher.fetch(rowsOfFrame(frame), "cluster", () => {
       waiting.prefetch = undefined;
       this.#deliverReady();
@@ -54,6 +67,7 @@ export class WaitingFrames {
     this.#frames.add(waiting);
     this.#bytes += frame.length;
     this.#deliverReady();
+    waiting.unreadMs = this.#clock.unreadMs?.() ?? 0;
   }
 
   /** The link has ended by itself. */
@@ -74,7 +88,8 @@ export class WaitingFrames {
   #deliverWhile(isDue: (waiting: WaitingFrame) => boolean): void {
     for (let link = this.#frames.first; link !== undefined && isDue(link.item); link = this.#frames.first) {
       this.#remove(link);
-      this.#deliver(link.item.frame, this.#clock.monotonicMs() - link.item.cameAtMs);
+      const { cameAtMs, frame, unreadMs } = link.item;
+      this.#deliver(frame, unreadMs + this.#clock.monotonicMs() - cameAtMs);
     }
   }
 

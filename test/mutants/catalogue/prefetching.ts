@@ -70,7 +70,7 @@ export const PREFETCHING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/prefetch-wait.ts",
-        find: "        prefetcher.cancel(prefetch);\n",
+        find: "      prefetcher.cancel(prefetch);\n",
         replace: "",
       },
     ],
@@ -82,7 +82,7 @@ export const PREFETCHING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/prefetch-wait.ts",
-        find: "nowMs + timeoutMs * QUEUED_PART",
+        find: "fromMs + timeoutMs * QUEUED_PART",
         replace: "endMs",
       },
     ],
@@ -120,6 +120,42 @@ export const PREFETCHING: readonly Mutant[] = [
         file: "src/runtime/node/node-disk.ts",
         find: "multithreading: readThreads > 0",
         replace: "multithreading: false",
+      },
+    ],
+  },
+  {
+    name: "waiting-frame-forgets-a-pause",
+    rule: "large stores",
+    why: "the coordinator asks the clock about pauses",
+    edits: [
+      {
+        file: "src/replication/links/waiting-frames.ts",
+        find: "    waiting.unreadMs = this.#clock.unreadMs?.() ?? 0;\n",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "frames-wait-for-ever-longer",
+    rule: "large stores",
+    why: "credit bounds the frames that wait",
+    edits: [
+      {
+        file: "src/replication/links/peer-links.ts",
+        find: "const BACKLOG_MS_MAX = 3_000;",
+        replace: "const BACKLOG_MS_MAX = 3_000_000;",
+      },
+    ],
+  },
+  {
+    name: "clients-queue-behind-a-backlog",
+    rule: "large stores",
+    why: "a client is refused after a quarter of its time anyway",
+    edits: [
+      {
+        file: "src/replication/prefetch-wait.ts",
+        find: "const USUAL_BACKLOG_MS = 500;",
+        replace: "const USUAL_BACKLOG_MS = 500_000;",
       },
     ],
   },

@@ -18,13 +18,17 @@ function delta(key: string, value = "v"): Buffer {
 function linksOf(handlingMs = 0) {
   const manual = manualPrefetcher(2);
   const { runtime } = new SimulatedWorld(1).addNode(1, { region: "eu" });
-  const time = { nowMs: 0 };
+  const time = { nowMs: 0, unreadMs: 0 };
   const sent: Buffer[] = [];
   const handled: string[] = [];
   const transport = Object.assign(runtime.transport, {
     send: (_peer: number, frame: Uint8Array) => void sent.push(Buffer.from(frame)),
   });
-  const clock = { monotonicMs: () => time.nowMs, wallMs: () => runtime.clock.wallMs() };
+  const clock = {
+    monotonicMs: () => time.nowMs,
+    unreadMs: () => time.unreadMs,
+    wallMs: () => runtime.clock.wallMs(),
+  };
   const links = new PeerLinks({ ...runtime, clock, transport }, new Counters(), manual.prefetcher);
   const message = (_from: number, { type }: Message): void => {
     handled.push(`${type} after ${links.waitedMs}`);
@@ -48,6 +52,15 @@ it("frames keep their order, although their rows are read at the same time", () 
   end();
   expect(handled.slice(1)).toEqual(["delta after 7", "disk-low after 7", "delta after 7"]);
   expect([links.isReceiving(PEER), links.waitedMs]).toEqual([false, 0]);
+});
+
+it("a pause before a frame was read counts as a part of its wait, also after the clock has forgotten it", () => {
+  const { end, handled, receive, time } = linksOf();
+  time.unreadMs = 2_000;
+  receive(WITHOUT_ROW, delta("a"), WITHOUT_ROW);
+  Object.assign(time, { nowMs: 300, unreadMs: 0 });
+  end();
+  expect(handled).toEqual(["disk-low after 0", "delta after 2300", "disk-low after 2300"]);
 });
 
 it("the peer gets credit only for frames that were handled", () => {

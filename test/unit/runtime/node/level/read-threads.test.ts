@@ -43,13 +43,15 @@ it("further threads start while the first is busy, up to their bound", async () 
 });
 
 it("the store is free for another process once the threads and the node have closed it, also if a thread was still starting", async () => {
-  const { database, folder, load, threads } = await threadsOn({ multithreading: true });
-  const loaded = load(["k"]);
+  const { database, folder, threads } = await threadsOn({ multithreading: true });
+  const onLoaded = vi.fn();
+  threads.load(["k"], onLoaded);
   await threads.close();
+  expect(onLoaded).toHaveBeenCalledOnce();
   await database.close();
   const next = new Level(folder);
   expect(await next.get("k")).toBe("v");
-  await Promise.all([next.close(), loaded]);
+  await next.close();
 });
 
 it("a thread that fails ends its loads, and the node then reads by itself", async () => {
