@@ -17,11 +17,13 @@ const KEYS = Array.from({ length: 40 }, (_, at) => `k${at}`);
 function slowDisks(threads = 2, shape: { partitions?: number; replicas?: number } = {}) {
   const readAtMs = new Map<unknown, Map<string, number>>();
   const stops: string[] = [];
-  let nowMs = (): number => 0;
+  /** What the next loads take beside their usual time. */
+  const delaysMs: number[] = [];
   const touch = (readers: unknown, key: string): boolean => {
     const rows = readAtMs.getOrInsertComputed(readers, () => new Map());
-    const isCached = nowMs() - (rows.get(key) ?? Number.NEGATIVE_INFINITY) < CACHED_MS;
-    rows.set(key, nowMs());
+    const isCached =
+      wiring.cluster.world.time.nowMs - (rows.get(key) ?? Number.NEGATIVE_INFINITY) < CACHED_MS;
+    rows.set(key, wiring.cluster.world.time.nowMs);
     return isCached;
   };
   const { load } = SimulatedReaders.prototype;
@@ -34,8 +36,10 @@ function slowDisks(threads = 2, shape: { partitions?: number; replicas?: number 
     done,
   ) {
     load.call(this, keys, () => {
-      for (const key of keys) touch(this, key);
-      done();
+      wiring.cluster.world.time.schedule(delaysMs.shift() ?? 0, () => {
+        for (const key of keys) touch(this, key);
+        done();
+      });
     });
   });
   vi.spyOn(SimulatedStore.prototype, "get").mockImplementation(function (this: SimulatedStore, key) {
@@ -46,9 +50,8 @@ function slowDisks(threads = 2, shape: { partitions?: number; replicas?: number 
   const wiring = withKnobs({ "read-threads": threads }, () =>
     wired({ regions: ["eu"], nodesPerRegion: 3, settings, ...shape }),
   );
-  nowMs = () => wiring.cluster.world.time.nowMs;
   wiring.cluster.runFor(3_000);
-  return { ...wiring, stops };
+  return { ...wiring, delaysMs, stops };
 }
 
 function writeAll(cluster: SimulatedCluster, value: string): void {
@@ -147,18 +150,15 @@ it("a write that was refused for a busy disk is not applied once the disk gets t
 });
 
 it("a forwarded write is not applied if it has waited behind other frames for longer than its client", () => {
-  const { cluster, untilSent } = slowDisks(2, { partitions: 16, replicas: 2 });
+  const { cluster, delaysMs, untilSent } = slowDisks(2, { partitions: 16, replicas: 2 });
   const keyAt = (...nodes: string[]): string =>
     KEYS.find((key) => nodes.every((node) => cluster.replicasOf(key).includes(node))) ?? "";
   const [shared, foreign] = [keyAt("eu-1", "eu-2"), keyAt("eu-2", "eu-3")];
   cluster.cut("eu-1", "eu-3");
   cluster.runFor(10_000);
-  const { disk } = cluster.node("eu-2").host;
   cluster.begin("eu-1", putOf(shared, "v"), { consistency: ONE });
   untilSent("eu-1 eu-2 delta");
-  disk.slowFactor = 1_000;
-  cluster.runFor(5);
-  disk.slowFactor = 1;
+  delaysMs.push(300);
   const outcome = cluster.put("eu-1", foreign, "late", { consistency: ONE, timeoutMs: 150 });
   expect(outcome).toMatchObject({ kind: "failed", reason: "MAYBE_APPLIED" });
   cluster.runFor(10_000);
@@ -178,10 +178,11 @@ it("a replica whose disk is too slow for the writes of the others sends its clie
   };
   writeFor(250, "a");
   expect(cluster.begin("eu-3", getOf("k")).outcome).toMatchObject({ reason: "NOT_READY" });
-  expect(cluster.counter("eu-3", "catch_up_sessions")).toBe(0);
+  const hasClosedLink = (): boolean =>
+    cluster.log.some((line) => line.includes("does not keep up with reading"));
+  expect(hasClosedLink()).toBe(false);
   writeFor(500, "b");
-  // Without the end of the link, the frames of 750 writes would still wait.
-  expect(cluster.counter("eu-3", "catch_up_sessions")).toBeGreaterThan(0);
+  expect(hasClosedLink()).toBe(true);
   disk.slowFactor = 1;
   cluster.converge();
 });
