@@ -2,8 +2,8 @@
  * (f) Every acknowledged copy of a sloppy write (rule 15) is on the disk of a different node. No copy is deleted before
  * the replica that it is for has the delta, and none is left at the end. Writes that are not sloppy have no copies.
  */
-import { type Dot, formatDot } from "../../causality/index.js";
-import type { CopyLedger } from "../ledgers/copy-ledger.js";
+import { formatDot } from "../../causality/index.js";
+import type { CopiedDot, CopyLedger } from "../ledgers/copy-ledger.js";
 import { Violation } from "../violation.js";
 
 /** What a client was told about a write. */
@@ -15,7 +15,7 @@ interface Told {
 export function checkCopied(
   copies: CopyLedger,
   partition: number,
-  dot: Dot,
+  dot: CopiedDot,
   { isSloppy, fallbackAcks }: Told,
 ): void {
   const name = `dot ${formatDot(dot)} of partition ${partition}`;

@@ -12,6 +12,10 @@ import { nameOfDot } from "./disk-record.js";
 
 type Batch = Parameters<WorldObserver["batchWritten"]>[1];
 
+export interface CopiedDot extends Dot {
+  readonly rowKey?: RowKey | undefined;
+}
+
 interface Copy {
   readonly partition: number;
   readonly dot: Dot;
@@ -27,6 +31,8 @@ export class CopyLedger {
   readonly #nodes: () => readonly number[];
   /** By dot, the nodes that ever had a copy of it. */
   readonly #holders = new Map<string, Set<number>>();
+  /** By dot, the replicas whose copy a fallback removed in the batch that was to store it. */
+  readonly #unwritten = new Map<string, Set<number>>();
   /** By node and store key. */
   readonly #copies = new Map<string, Copy>();
   readonly #lost = new Set<number>();
@@ -51,9 +57,17 @@ export class CopyLedger {
     this.#lost.add(node);
   }
 
-  /** How many nodes ever had a copy of the dot on their disk. */
-  holdersOf(partition: number, dot: Dot): number {
-    return this.#holders.get(nameOfDot(partition, dot))?.size ?? 0;
+  /**
+   * How many nodes ever had a copy of the dot on their disk. A fallback may hand a copy home before its own flush begins. The disk of
+   * the replica then stands for the copy.
+   */
+  holdersOf(partition: number, dot: CopiedDot): number {
+    const name = nameOfDot(partition, dot);
+    const { rowKey } = dot;
+    const homes = [...(this.#unwritten.get(name) ?? [])].filter(
+      (home) => rowKey !== undefined && this.#has(home, { partition, dot, rowKey, home }),
+    );
+    return (this.#holders.get(name)?.size ?? 0) + homes.length;
   }
 
   /** Copies that were deleted before their replica had the delta. */
@@ -75,7 +89,12 @@ export class CopyLedger {
   #remove(node: number, key: string): void {
     const copy = this.#copies.get(`${node}/${key}`);
     this.#copies.delete(`${node}/${key}`);
-    if (copy === undefined || this.#lost.has(copy.home) || this.#isHome(node, copy)) return;
+    if (copy === undefined) {
+      const { home, partition, ...dot } = copyAddressOf(key as StoreKey);
+      this.#unwritten.getOrInsertComputed(nameOfDot(partition, dot), () => new Set()).add(home);
+      return;
+    }
+    if (this.#lost.has(copy.home) || this.#isHome(node, copy)) return;
     this.#early.push(
       `node ${node} gives up its copy of ${formatDot(copy.dot)} of partition ${copy.partition}, and node ${copy.home}, for which it was, does not have it`,
     );

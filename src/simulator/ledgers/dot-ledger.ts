@@ -34,6 +34,8 @@ export interface MintedDot extends Dot {
   readonly before: VersionVector | undefined;
   /** Whether the dot was in its row after its batch. If not, it was a removal, or a newer write has won. */
   readonly isInRow: boolean;
+  /** The row of the dot, if it is known. */
+  readonly rowKey?: RowKey | undefined;
 }
 
 interface LoggedDot {
@@ -132,7 +134,8 @@ export class DotLedger {
       .map((dot) => {
         const { actor, counter, following, hlc, partition } = dot;
         const { before, isInRow } = this.#minted.get(nameOfDot(dot.partition, dot)) ?? UNSEEN;
-        return { actor, counter: counter + following, hlc, partition, before, isInRow };
+        const rowKey = following === 0 ? dot.rowKey : undefined;
+        return { actor, counter: counter + following, hlc, partition, before, isInRow, rowKey };
       });
   }
 

@@ -70,6 +70,20 @@ describe("(f) a copy", () => {
     expect(() => checkCopied(copies, 0, DOT, { isSloppy: false, fallbackAcks: 0 })).not.toThrow();
   });
 
+  it("that never reached the disk of its fallback counts only if its home has the delta", () => {
+    const onHome = new Map<StoreKey, Buffer>();
+    const copies = new CopyLedger(
+      () => [MINTER, HOME, FALLBACK],
+      (node, key) => (node === HOME ? onHome.get(key) : undefined),
+    );
+    copies.batchWritten(FALLBACK, [{ key: COPY, value: undefined }]);
+    const check = () =>
+      checkCopied(copies, 0, { ...DOT, rowKey: ROW_KEY }, { isSloppy: true, fallbackAcks: 1 });
+    expect(check).toThrow("0 disks had one");
+    onHome.set(ROW, knowing());
+    expect(check).not.toThrow();
+  });
+
   it("is given up once its home has the delta: by its clock, or by its row", () => {
     const gaveUpWith = (onHome: ReadonlyMap<StoreKey, Buffer>): CopyLedger =>
       gaveUp((node, key) => (node === HOME ? onHome.get(key) : undefined));
