@@ -123,6 +123,7 @@ export class Coordinator {
    */
   executeForwarded(operation: Operation, options: OperationOptions, done: (outcome: Outcome) => void): void {
     const { links, live } = this.#environment;
+    // The request may have waited behind frames whose rows were being prefetched.
     const timeoutMs = options.timeoutMs - links.waitedMs;
     if (links.waitedMs > 0 && timeoutMs <= 0) return done(this.#prefetchWait.shed());
     const left = links.waitedMs > 0 ? { ...options, timeoutMs } : options;
@@ -249,9 +250,9 @@ export class Coordinator {
     mayForward: boolean,
     done: (outcome: Outcome) => void,
   ): void {
-    this.#prefetchWait.hold(operation, replica.partition, options, (timeoutMs) => {
-      if (typeof timeoutMs !== "number") return done(timeoutMs);
-      const left = { ...options, timeoutMs };
+    this.#prefetchWait.hold(operation, replica.partition, options, (result) => {
+      if (typeof result !== "number") return done(result);
+      const left = { ...options, timeoutMs: result };
       if (this.#isStillFit(operation, replica) && !this.#startWait.isHolding)
         this.#admit(operation, left, replica, mayForward, done);
       else this.#execute(operation, left, mayForward, done);

@@ -13,7 +13,7 @@ import { namedRows } from "./writes/update-edits.js";
 
 /** An operation waits for this part of its timeout. It has to be less than a third, because the SDK then sends a write again. */
 const QUEUED_PART = 1 / 4;
-/** One page of a catch-up can hold the frames of its peer up for so long. */
+/** Frames may wait this long without any overload, as behind one page of a catch-up. */
 const USUAL_BACKLOG_MS = 500;
 /** Further rows of a large batch are read when they are needed. */
 const OPERATION_ROWS_MAX = 1_000;
@@ -51,7 +51,7 @@ export class PrefetchWait {
   ): void {
     const { clock, commit, counters, links } = this.#environment;
     const { prefetcher } = commit;
-    // The rows for peers go first, and their answers to this operation would wait behind these frames.
+    // The frames of peers get their rows first, and the answers to this operation would queue behind these frames.
     if (links.backlogMs > Math.max(USUAL_BACKLOG_MS, timeoutMs * QUEUED_PART)) return done(this.shed());
     const keys = rowsOf(operation)
       .take(OPERATION_ROWS_MAX)
@@ -60,10 +60,10 @@ export class PrefetchWait {
     const isFull = prefetcher.size >= knob("prefetched-rows", QUEUED_ROWS_MAX);
     const fromMs = clock.monotonicMs();
     const endMs = fromMs + timeoutMs;
-    const end = (isRead: boolean): void => {
+    const end = (hasRows: boolean): void => {
       const nowMs = clock.monotonicMs();
-      waits?.add("disk", undefined, fromMs, nowMs, isRead);
-      done(isRead && nowMs < endMs ? endMs - nowMs : this.shed());
+      waits?.add("disk", undefined, fromMs, nowMs, hasRows);
+      done(hasRows && nowMs < endMs ? endMs - nowMs : this.shed());
     };
     const prefetch = prefetcher.fetch(keys, "client", () => {
       this.#timer.delete(waiting);

@@ -1,7 +1,8 @@
 /**
  * An ordered map of bytes to bytes on one disk: what the core asks of LevelDB, and all that it asks.
  *
- * Reads of single keys are synchronous, because a promise costs several times the read. While they would wait for the disk, `readers` go first. Writes are atomic batches.
+ * Reads of single keys are synchronous, because a promise costs several times the read. On a slow disk, `readers` load
+ * the keys beforehand. Writes are atomic batches.
  * A batch is visible to reads at some point between the call of `write` and its callback; the layer above
  * (`storage/`) hides it until then.
  */

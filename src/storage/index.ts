@@ -1,6 +1,6 @@
 /**
- * Keeps the rows, the log and the clocks of a node in one ordered store. It defines the keys, reads synchronously, and
- * writes one batch for each turn of the event loop.
+ * Keeps the rows, the log and the clocks of a node in one ordered store. It defines the keys, reads synchronously,
+ * prefetches rows from a slow disk, and writes one batch for each turn of the event loop.
  */
 export { bytesOf, type DurableSnapshot, storedRowsAfter } from "./durable-snapshot.js";
 export { type FsyncPolicy, GroupCommit } from "./group-commit.js";

@@ -1,5 +1,6 @@
 /** Nodes whose reads wait for the disk. Whatever reads rows in bulk has them prefetched, and overload costs only the operations beyond the disk's rate. */
 import { expect, it, onTestFinished, vi } from "vitest";
+import { Waits } from "../../src/replication/index.js";
 import { withKnobs } from "../../src/runtime/index.js";
 import { SimulatedReaders } from "../../src/runtime/simulated/simulated-readers.js";
 import { SimulatedStore } from "../../src/runtime/simulated/simulated-store.js";
@@ -142,9 +143,11 @@ it("a write that was refused for a busy disk is not applied once the disk gets t
   const { cluster } = slowDisks();
   const { disk } = cluster.node("eu-1").host;
   disk.slowFactor = 10_000;
-  const outcome = cluster.put("eu-1", "k", "late", { timeoutMs: 500 });
+  const waits = new Waits();
+  const outcome = cluster.put("eu-1", "k", "late", { timeoutMs: 500, waits });
   disk.slowFactor = 1;
   expect(outcome).toMatchObject({ kind: "failed", reason: "NOT_READY" });
+  expect(waits.all).toMatchObject([{ on: "disk", isAnswered: false }]);
   cluster.runFor(30_000);
   expect(cluster.values("eu-1", "k", { consistency: ALL })).toEqual([]);
 });

@@ -1,7 +1,7 @@
 /**
  * All links of a node. Frames from the transport become messages for the parts of the node, and the messages of one turn
  * become one frame for each peer. If a peer sends bytes that are no valid frame, its link is closed, and nothing else
- * happens.
+ * happens. While reads wait for the disk, frames first pass through `WaitingFrames`.
  */
 import { latestCredibleHlc } from "../../causality/index.js";
 import {

@@ -10,7 +10,7 @@ import { CREDIT_WINDOW_BYTES } from "./peer-link.js";
 
 /** Only a peer that ignores its credit gets here. Its oldest frames then go on without their rows. */
 const WAITING_BYTES_MAX = 4 * CREDIT_WINDOW_BYTES;
-/** The last frames of a link may have answers that clients wait for. The node waits for the disk this long to take them, and loses the rest. */
+/** The last frames of a link may have answers that clients wait for. The node handles them without a prefetch for this long, and drops the rest. */
 const LAST_FRAMES_MS = 100;
 
 /** The messages whose rows are read by key. A range is scanned, which takes place on another thread anyway. */
@@ -67,6 +67,7 @@ export class WaitingFrames {
     this.#frames.add(waiting);
     this.#bytes += frame.length;
     this.#deliverReady();
+    // A frame that was delivered at once needs no note of a pause, because the coordinator still learns of it from the clock.
     waiting.unreadMs = this.#clock.unreadMs?.() ?? 0;
   }
 
@@ -105,12 +106,12 @@ function rowsOfFrame(frame: Buffer): StoreKey[] {
   const keys: StoreKey[] = [];
   try {
     readMessagesOf(WITH_ROWS, frame, (message) => {
-      // Nobody has checked the messages yet.
+      // The partition is not checked yet, and `rowStoreKey` keeps a prefix for each number that it gets.
       for (const { partition, rowKey } of rowsOf(message))
         if (partition < MAX_PARTITION_COUNT) keys.push(rowStoreKey(partition, rowKey));
     });
   } catch (error) {
-    // The link is closed when it is the turn of this frame.
+    // The link is closed when this frame is handled.
     if (!(error instanceof CodecError)) throw error;
   }
   return keys;

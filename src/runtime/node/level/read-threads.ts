@@ -1,6 +1,6 @@
 /**
  * Threads that wait for the disk in the place of the node. They read keys and discard the values, so the node's own read then finds the
- * blocks in memory. They exist only while reads are slow.
+ * blocks in memory. They start when reads become slow, and end when they have been idle for a while.
  *
  * LevelDB's asynchronous get would need no threads of ours, but `level` holds a snapshot during each one, and an open snapshot can cost data
  * (`level-moment.ts`). Those gets would also share four threads with the node's writes.
@@ -19,7 +19,7 @@ const LOADS_PER_THREAD = 2;
 /** Waking a thread and hearing from it costs as much as several reads from memory, so a load should keep it busy for this long. */
 const LOAD_MS = 1;
 const LOAD_KEYS_MAX = 16;
-/** The node reads a key before the threads now and then, to learn when the disk is fast again. It rests this many times as long as it has waited. */
+/** To learn when the disk is fast again, the node samples a key itself now and then. The next sample is due after this many times the wait of the last. */
 const SAMPLE_REST_FACTOR = 100;
 const SAMPLE_REST_MS_MIN = 10;
 /** The start of a thread takes as much processor time as thousands of reads, so a short need must not start them all. */
