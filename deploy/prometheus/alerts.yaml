@@ -139,6 +139,14 @@ groups:
         annotations:
           summary: "the store of {{ $labels.instance }} has {{ $value }} tables, which is more than the node keeps open"
           runbook: docs/alerts.md#atollstoreoutgrown
+      - alert: AtollDiskSlow
+        # A longer window would keep the rate up, and let the alert begin, after a short burst has ended.
+        expr: rate(atoll_operations_shed_total[2m]) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} refuses {{ $value | humanize }} operations a second, because its disk does not keep up with the reads"
+          runbook: docs/alerts.md#atolldiskslow
       # A node counts some damage when it starts. If its series is new then, as that of a new pod, `increase` sees no rise.
       - alert: AtollRowsDamaged
         expr: increase(atoll_rows_damaged_total[1h]) > 0 or increase(atoll_stores_repaired_total[1h]) > 0 or (atoll_stores_repaired_total > 0 unless atoll_stores_repaired_total offset 1h)

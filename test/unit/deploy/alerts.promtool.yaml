@@ -26,6 +26,15 @@ tests:
       - expr: count by (instance) (ALERTS{alertname="AtollStoreOutgrown",alertstate="firing"})
         eval_time: 65m
         exp_samples: [{ labels: '{instance="b"}', value: 1 }]
+  - name: shed operations raise an alert while they go on, and none after a burst
+    interval: 30s
+    input_series:
+      - { series: 'atoll_operations_shed_total{instance="a"}', values: 0+500x3 1500x26 }
+      - { series: 'atoll_operations_shed_total{instance="b"}', values: 0+5x30 }
+    promql_expr_test:
+      - expr: count by (instance) (max_over_time(ALERTS{alertname="AtollDiskSlow",alertstate="firing"}[15m]))
+        eval_time: 15m
+        exp_samples: [{ labels: '{instance="b"}', value: 1 }]
   - name: partitions whose only node is dead raise alerts at a node that is well itself
     interval: 30s
     input_series:
