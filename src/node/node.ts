@@ -398,6 +398,7 @@ export class StartedNode {
     fills.calls_in_flight = { size: this.#calls.inFlight, max: undefined };
     fills.scans_in_flight = { size: this.#commit.scansInFlight, max: undefined };
     fills.held_answer_bytes = this.links.heldFill;
+    fills.prefetched_rows = { size: this.#commit.prefetcher.size, max: undefined };
     fills.row_cache_bytes = this.#commit.cacheBytes;
     for (const { nodeId, number } of this.view.layout.members)
       if (number !== this.self.number) fills[`peer_queue_bytes/${nodeId}`] = this.links.queueFill(number);

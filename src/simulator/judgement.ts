@@ -347,7 +347,8 @@ export class Judgement {
       if (operations !== undefined && operations.size > 0)
         return `${member.nodeId} has not answered ${operations.size} operations`;
       if (scans !== undefined && scans.size > 0) return `${member.nodeId} has ${scans.size} scans under way`;
-      const { pending_writes: writes } = fills;
+      const { pending_writes: writes, prefetched_rows: rows } = fills;
+      if (rows !== undefined && rows.size > 0) return `${member.nodeId} prefetches ${rows.size} rows`;
       if (writes !== undefined && writes.size > 0)
         return `${member.nodeId} waits for acknowledgements of ${writes.size} writes`;
       if (isQuiet(api)) continue;

@@ -124,6 +124,18 @@ export const PREFETCHING: readonly Mutant[] = [
     ],
   },
   {
+    name: "cancelled-row-stays-queued",
+    rule: "large stores",
+    why: "the row has left its queue, and the next load forgets it",
+    edits: [
+      {
+        file: "src/storage/prefetcher.ts",
+        find: "      row.place.queue.delete(row.place.link);\n      this.#rows.delete(row.key);\n",
+        replace: "      row.place.queue.delete(row.place.link);\n",
+      },
+    ],
+  },
+  {
     name: "waiting-frame-forgets-a-pause",
     rule: "large stores",
     why: "the coordinator asks the clock about pauses",
