@@ -152,7 +152,14 @@ function checkNothingMissed(
       sight === undefined
         ? exposed.some((write) => write.text === text)
         : exposed.length > 0 && (shown === "" || sight.stamp >= stamp);
-    if (shown !== text && !mayBeLost)
+    // The watch may have passed the log entry of a write while that was lost. An older copy of the store brings it back without a new entry.
+    const mayBeBack =
+      budget.mayBringBack &&
+      sight !== undefined &&
+      exposed.some(
+        (write) => write.text === text && budget.hasLostDiskBetween(write.startedAtMs, sight.atMs),
+      );
+    if (shown !== text && !mayBeLost && !mayBeBack)
       throw new Violation(
         "u",
         `${inWords(following)} showed ${name}=${shown} last, and ${text === "" ? "nothing" : text} is there`,

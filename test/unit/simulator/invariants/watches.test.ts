@@ -113,6 +113,21 @@ describe("(u) a watch", () => {
     expect(() => story.judge("")).toThrow("and nothing is there");
   });
 
+  it.each([
+    { lostAtMs: 5, copiedAtMs: 4, isExcused: true },
+    { lostAtMs: 5, copiedAtMs: 6, isExcused: false },
+    { lostAtMs: 5, copiedAtMs: undefined, isExcused: false },
+    { lostAtMs: 15, copiedAtMs: 4, isExcused: false },
+  ])("may miss only a write that was lost when it looked, and came back: %j", (times) => {
+    const story = new Story();
+    story.write("enter", "b", 3);
+    story.budget.destroyed(VICTIM, times.lostAtMs, "seen");
+    story.show("a", 1n);
+    story.budget.destroyed(VICTIM, 20, "seen", times.copiedAtMs);
+    if (times.isExcused) expect(() => story.judge("b", 2n)).not.toThrow();
+    else expect(() => story.judge("b", 2n)).toThrow("and b is there");
+  });
+
   it("may show something older only after a loss", () => {
     const story = new Story();
     story.show("b", 2n);
