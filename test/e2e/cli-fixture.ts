@@ -22,6 +22,8 @@ export interface Outcome {
 }
 
 export interface RunOptions {
+  /** The command of another build. */
+  readonly main?: string;
   readonly stdin?: string | Uint8Array;
   readonly env?: Readonly<Record<string, string>>;
   /** For node itself. */
@@ -45,9 +47,9 @@ export async function atollAlone(args: readonly string[], options: RunOptions = 
 
 /** The same in a process that has run other commands before, which is much faster. */
 export function atoll(args: readonly string[], options: RunOptions = {}): Promise<Outcome> {
-  const { env, execArgv, limitMs = COMMAND_LIMIT_MS, stdin = "" } = options;
+  const { env, execArgv, limitMs = COMMAND_LIMIT_MS, main = MAIN, stdin = "" } = options;
   if (execArgv !== undefined) return atollAlone(args, options);
-  return runHosted({ args, env: { ...inheritedEnvironment(), ...env }, limitMs, stdin });
+  return runHosted({ args, env: { ...inheritedEnvironment(), ...env }, limitMs, main, stdin });
 }
 
 function inheritedEnvironment(): NodeJS.ProcessEnv {
@@ -55,8 +57,11 @@ function inheritedEnvironment(): NodeJS.ProcessEnv {
   return inherited;
 }
 
-export function spawnAtoll(args: readonly string[], { env, execArgv = [] }: RunOptions = {}): ChildProcess {
-  return spawn(process.execPath, [...execArgv, MAIN, ...args], {
+export function spawnAtoll(
+  args: readonly string[],
+  { env, execArgv = [], main = MAIN }: RunOptions = {},
+): ChildProcess {
+  return spawn(process.execPath, [...execArgv, main, ...args], {
     env: { ...inheritedEnvironment(), ...env },
   });
 }
@@ -91,11 +96,12 @@ export class SingleNode {
     this.id = id;
   }
 
-  static async start(partitions = FEW_PARTITIONS): Promise<SingleNode> {
+  static async start(partitions = FEW_PARTITIONS, main = MAIN): Promise<SingleNode> {
     const folder = temporaryFolder();
     const ports = ["client", "peer", "admin"].flatMap((port) => [`--${port}`, "127.0.0.1:0"]);
     const child = spawnAtoll(["start", "--json", "--data", join(folder, "data"), ...ports], {
       env: { ATOLL_CLUSTER_PARTITIONS: String(partitions) },
+      main,
     });
     const stderr = collect(child.stderr);
     const line = await new Promise<string>((resolve, reject) => {

@@ -1,7 +1,10 @@
 // Runs commands of the built `atoll` one after the other in one process. Starting a process for each would take most of
-// the time of a build. `command-hosts.ts` starts this file and sends it the commands.
+// the time of a build. `command-hosts.ts` starts this file and sends it the commands. Its argument is
+// the `main.js` of the build.
 import { Readable, Writable } from "node:stream";
-import { runProgram } from "../../../dist/src/cli/program.js";
+import { pathToFileURL } from "node:url";
+
+const { runProgram } = await import(new URL("program.js", pathToFileURL(process.argv[2])).href);
 
 /** @typedef {{ args: readonly string[], env: Readonly<Record<string, string>>, stdin: string }} Command `stdin` is base64 */
 

@@ -9,6 +9,8 @@ import type { Outcome } from "../cli-fixture.js";
 const HOST = join(import.meta.dirname, "command-host.mjs");
 
 interface HostedCommand {
+  /** The `main.js` of a build. */
+  readonly main: string;
   readonly args: readonly string[];
   readonly env: NodeJS.ProcessEnv;
   readonly stdin: string | Uint8Array;
@@ -16,10 +18,11 @@ interface HostedCommand {
   readonly limitMs: number;
 }
 
-const idle: ChildProcess[] = [];
+const idleByBuild = new Map<string, ChildProcess[]>();
 
-export function runHosted({ args, env, limitMs, stdin }: HostedCommand): Promise<Outcome> {
-  const host = idle.pop() ?? startHost();
+export function runHosted({ args, env, limitMs, main, stdin }: HostedCommand): Promise<Outcome> {
+  const idle = idleByBuild.getOrInsert(main, []);
+  const host = idle.pop() ?? startHost(main);
   return new Promise((resolve) => {
     const limit = setTimeout(() => host.kill("SIGKILL"), limitMs);
     const ended = (code: number | null, signal: string | null): void =>
@@ -39,8 +42,8 @@ export function runHosted({ args, env, limitMs, stdin }: HostedCommand): Promise
 }
 
 /** It keeps nobody from ending, and ends when its parent does. */
-function startHost(): ChildProcess {
-  const host = fork(HOST, { execArgv: [], stdio: ["ignore", "inherit", "inherit", "ipc"] });
+function startHost(main: string): ChildProcess {
+  const host = fork(HOST, [main], { execArgv: [], stdio: ["ignore", "inherit", "inherit", "ipc"] });
   host.unref();
   host.channel?.unref();
   return host;
