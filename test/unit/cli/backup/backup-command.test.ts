@@ -1,4 +1,6 @@
-/** What `atoll backup create` says of the writes that a backup lacks. */
+/** What `atoll backup create` says of the writes that a backup lacks, and what `atoll backup verify` says of a backup. */
+import { readdir, truncate, writeFile } from "node:fs/promises";
+import { join } from "node:path";
 import { expect, test } from "vitest";
 import { BackupFolder } from "../../../../src/cli/backup/format/backup-files.js";
 import { createBackup } from "../../../../src/cli/backup/taking/create-backup.js";
@@ -64,4 +66,41 @@ test("of two backups that begin at once in one folder, one is refused", async ()
   const outcomes = await Promise.all([create(), create()]);
   expect(outcomes.sort()).toEqual(["done", "process 7 on elsewhere is at it already"]);
   expect((await files.names()).filter((name) => !name.startsWith("segment-"))).toEqual(["manifest.json"]);
+});
+
+test("a backup with the key that `backup key` printed is whole with that key, and cannot be verified without it", async () => {
+  const session = new FakeSession();
+  const [sun, keyFile] = [session.path("sun"), session.path("key")];
+  session.cluster.write(register("a", "1"));
+  await writeFile(keyFile, (await session.run("backup", "key")).stdout);
+  expect(await session.run("backup", "create", sun, "--key-file", keyFile)).toMatchObject({ code: 0 });
+  expect(await session.run("backup", "verify", sun, "--key-file", keyFile)).toMatchObject({
+    code: 0,
+    stdout: expect.stringContaining(`${sun} is whole: 1 row`),
+  });
+  const { code, stderr } = await session.run("backup", "verify", sun);
+  expect([code, stderr]).toEqual([1, expect.stringContaining("--key-file")]);
+});
+
+test("`backup verify` says that an increment needs the backups before it", async () => {
+  const session = new FakeSession();
+  const [sun, mon] = [session.path("sun"), session.path("mon")];
+  await session.run("backup", "create", sun);
+  session.cluster.write(register("a", "1"));
+  await session.run("backup", "create", mon, "--since", sun);
+  expect((await session.run("backup", "verify", sun)).stdout).not.toContain("earlier backups");
+  expect((await session.run("backup", "verify", mon)).stdout).toContain("also needs the earlier backups");
+});
+
+test("`backup verify` names a damaged file, and exits with 1", async () => {
+  const session = new FakeSession();
+  const sun = session.path("sun");
+  session.cluster.write(register("a", "1"));
+  await session.run("backup", "create", sun);
+  const segment = (await readdir(sun)).find((name) => name.startsWith("segment-")) ?? "no segment";
+  await truncate(join(sun, segment), 1);
+  expect(await session.run("backup", "verify", sun)).toMatchObject({
+    code: 1,
+    stdout: expect.stringContaining(segment),
+  });
 });
