@@ -27,6 +27,13 @@ const REPLACING_EXPORTS = [
   "test/unit/client/admin/row-writes.test.ts",
 ];
 
+const LONG = {
+  name: "long",
+  description:
+    "`npm test` has no time for it, and `npm run test:long` runs it. ARCHITECTURE.md says which tests may have this tag.",
+  timeout: 300_000,
+};
+
 const ALL_SUITES = {
   // No test leaves the machine. Where this names a file, Node.js reads all certificates at each start, which triples the time to start.
   env: { NODE_EXTRA_CA_CERTS: "" },
@@ -92,6 +99,7 @@ function withRealNodes(name: string): TestProjectInlineConfiguration {
 export default defineConfig(({ mode }) => ({
   test: {
     sequence: { sequencer: LongestFirst },
+    tags: [LONG],
     projects: [...unitSuites(mode === "built"), withRealNodes("integration"), withRealNodes("e2e")],
   },
 }));

@@ -1,4 +1,4 @@
-// Everything that must hold before a change is shared: `npm test`. Each check counts as one test beside the suites' own;
+// What must hold before any change is shared: `npm test`. Each check counts as one test beside the suites' own;
 // a check that fails does not hide the next one. The last line is "N passed, N failed", and a failure fails the run.
 //
 // Tests with real nodes often wait, and fail if they have to share the cores with many others. So what only computes runs beside
@@ -39,6 +39,7 @@ let failed = 0;
 checkDependencies();
 await runCheck(BUILD, "ahead");
 await Promise.all([runSuites("!simulation", "ahead"), runBeside()]);
+console.log("left out: the long tests with real nodes (npm run test:long)");
 console.log(`${passed} passed, ${failed} failed`);
 process.exitCode = failed === 0 ? 0 : 1;
 
@@ -128,6 +129,7 @@ async function runSuites(projects, place) {
       "run",
       "--mode=built",
       `--project=${projects}`,
+      "--tagsFilter=!long",
       "--allowOnly=false",
       "--reporter=dot",
       "--reporter=json",

@@ -134,7 +134,7 @@ test("a backup under load is restored into a cluster of another shape, each part
   await expect(lost.register("people").get("u1")).rejects.toMatchObject({ reason: "WRONG_CLUSTER" });
 });
 
-test("increments bring changes and deletes, encrypted and through a pipe", async () => {
+test("increments bring changes and deletes, encrypted and through a pipe", { tags: "long" }, async () => {
   const { db, single } = await node();
   const home = folder();
   const at = (name: string): string => join(home, name);
@@ -230,7 +230,7 @@ function killingAt(file: string, lines: number): string {
   return `data:text/javascript,${encodeURIComponent(program)}`;
 }
 
-test("a create and a restore that are killed go on", async () => {
+test("a create and a restore that are killed go on", { tags: "long" }, async () => {
   const { db, single } = await node(KILLED_PARTITIONS);
   await writeAllTypes(db, 60);
   // So much that both commands are still at work when they are killed.

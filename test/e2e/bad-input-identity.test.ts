@@ -17,7 +17,7 @@ const DOUBLED = "us-east-1";
  */
 const GIVES_UP_MS = 100_000;
 
-it("survives two processes with one node id", async () => {
+it("survives two processes with one node id", { tags: "long" }, async () => {
   const cluster = await TestCluster.start({ regions: REGIONS, nodesPerRegion: 2 });
   const clients = await Promise.all(REGIONS.map((region) => cluster.client(region)));
   const history = new History();

@@ -202,7 +202,7 @@ describe("atoll bench run", () => {
     expect([geo?.faultsMissed, geo?.standing]).toEqual([["3600s heal"], ["eu-west <-> us-east is cut"]]);
   });
 
-  it("does not pass off the writes of a region that is away as seen there", async () => {
+  it("does not pass off the writes of a region that is away as seen there", { tags: "long" }, async () => {
     const { code, stdout } = await atoll([
       ...["bench", "run", "--json", "--warmup", "0", "--consistency", "LOCAL_ONE"],
       ...["--data", cluster.dataDir, "--region", "eu-west,us-east"],

@@ -35,7 +35,9 @@ async function interruptedWait(endpoint: string): Promise<{ signal: unknown; std
   return { signal, stderr: stderr() };
 }
 
-it("changes the number of copies, and tells how far that is while a node is away", async () => {
+it("changes the number of copies, and tells how far that is while a node is away", {
+  tags: "long",
+}, async () => {
   const cluster = await TestCluster.start({ regions: ["eu"], nodesPerRegion: 4 });
   const [first, second] = [operatorAt(cluster, "eu-1"), operatorAt(cluster, "eu-2")];
   const copiesIn = ({ members }: LayoutReport) => members.reduce((sum, each) => sum + each.partitions, 0);
@@ -88,7 +90,7 @@ it("changes the number of copies, and tells how far that is while a node is away
   await until("nothing moves", async () => JSON.stringify((await second.json()).progress), 90_000);
   expect(copiesIn(await second.json())).toBe(3 * 16);
   expect(await second.run("get", "city")).toMatchObject({ code: 0, stdout: "Bergen\n" });
-}, 300_000);
+});
 
 it("gives up a region that is lost, and none that is alive", async () => {
   const cluster = await TestCluster.start({ regions: ["eu", "us"], nodesPerRegion: 2 });

@@ -6,7 +6,7 @@ import { atoll, collect, spawnAtoll } from "./cli-fixture.js";
 import { until } from "./support/polling.js";
 import { TestCluster } from "./support/test-cluster.js";
 
-it("adds a node and a region, cuts them off like others, and removes them", async () => {
+it("adds a node and a region, cuts them off like others, and removes them", { tags: "long" }, async () => {
   const cluster = await TestCluster.start({ regions: ["eu-west"], nodesPerRegion: 3 });
   const [first] = cluster.local.endpoints();
   const run = async (...args: string[]) => {
@@ -67,7 +67,7 @@ it("adds a node and a region, cuts them off like others, and removes them", asyn
   ]);
   const { endpoint: left } = (await run("status")).regions[0].nodes[0];
   expect(await atoll(["get", "city", "--endpoint", left])).toMatchObject({ stdout: "Bergen\n" });
-}, 300_000);
+});
 
 it("starts no node while another change is planned or under way", async () => {
   const { local } = await TestCluster.start({ regions: ["eu-west"], nodesPerRegion: 3 });

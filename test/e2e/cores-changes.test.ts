@@ -58,7 +58,9 @@ async function joinedHost() {
   return { change, data, endpoint, first, flags, host, id, other, otherFlags, second };
 }
 
-it("goes on without a core that has left, also without its folder, and ends with 0 when all have left", async () => {
+it("goes on without a core that has left, also without its folder, and ends with 0 when all have left", {
+  tags: "long",
+}, async () => {
   const { change, data, first, flags, host, id, second } = await joinedHost();
   expect([first.id, id]).toEqual(["local-1-core-1", "local-2"]);
   await change("remove", second.id);
@@ -81,7 +83,9 @@ it("goes on without a core that has left, also without its folder, and ends with
   expect(existsSync(join(data, "core-2"))).toBe(false);
 });
 
-it("ends when it was emptied and a member dials it, and is that member again with the id that it names", async () => {
+it("ends when it was emptied and a member dials it, and is that member again with the id that it names", {
+  tags: "long",
+}, async () => {
   const { data, endpoint, first, flags, host, other, otherFlags } = await joinedHost();
   await host.stop();
   await rm(data, { recursive: true });
@@ -114,7 +118,7 @@ it("ends when it was emptied and a member dials it, and is that member again wit
   await expect.poll(async () => (await status()).code, { timeout: 30_000 }).toBe(0);
 });
 
-it("lets each core save its writes when all were removed, and then fails", async () => {
+it("lets each core save its writes when all were removed, and then fails", { tags: "long" }, async () => {
   const { data, endpoint, first, flags, host, other, otherFlags, second } = await joinedHost();
   await other.stop();
   const keys = Array.from({ length: 12 }, (_, at) => `k${at}`);

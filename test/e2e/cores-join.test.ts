@@ -74,7 +74,9 @@ it("leaves no member behind if a port of its last core is in use, or if its name
   expect(Object.keys(await partitionsAt(endpoint))).toEqual(["local-1-core-1", "local-1-core-2"]);
 });
 
-it("lets the first host come back by --join, at other addresses and with an empty folder", async () => {
+it("lets the first host come back by --join, at other addresses and with an empty folder", {
+  tags: "long",
+}, async () => {
   const { endpoint, flags, host, joining } = await firstHost();
   const web = new NodeProcess([...joining, "--cores", "3", ...(await portsFor(3))]);
   const [other] = Host.parse(await web.document()).nodes;
@@ -97,7 +99,9 @@ it("lets the first host come back by --join, at other addresses and with an empt
   }
 });
 
-it("keeps its name, warns of cores that it no longer runs, and is removed by its name once it is dead", async () => {
+it("keeps its name, warns of cores that it no longer runs, and is removed by its name once it is dead", {
+  tags: "long",
+}, async () => {
   const { data, endpoint, joining } = await firstHost();
   const third = [...joining, "--node", "third", "--host", "h3", "--data", join(temporaryFolder(), "data")];
   await new NodeProcess([...third, ...(await portsFor(1))]).document();

@@ -146,7 +146,9 @@ it("does not start in part", async () => {
   expect(JSON.parse(stdout)).toMatchObject({ error: { code: "FAILED" } });
 });
 
-it("notices that its stores are lost, also if its first start had to wait for room", async () => {
+it("notices that its stores are lost, also if its first start had to wait for room", {
+  tags: "long",
+}, async () => {
   const folder = temporaryFolder();
   const [data, full] = [join(folder, "data"), join(folder, "full.mjs")];
   // The disk seems full for as long as this file is there.

@@ -71,7 +71,24 @@ async function isWhole(): Promise<void> {
   expect([cut, nodes.map(({ state }) => state)]).toEqual([[], REGIONS.map(() => "ready")]);
 }
 
+async function drillOf(kind: string, target: string): Promise<z.infer<typeof Report>> {
+  const allowed = await atoll(["cluster", "drills", "on", "--data", cluster.dataDir, "--json"]);
+  expect(JSON.parse(allowed.stdout)).toMatchObject({ allowsDrills: true });
+  return await passed(
+    await atoll(["drill", kind, target, "--data", cluster.dataDir, ...SHORT], { limitMs: 120_000 }),
+  );
+}
+
+/** Nobody has a quorum in a region that is gone, and its clients are served elsewhere. */
+function expectServedElsewhere({ service }: z.infer<typeof Report>): void {
+  expect(service.filter(({ level }) => level === "EACH_QUORUM").map(({ rtoMs }) => rtoMs)).toEqual(
+    REGIONS.map(() => null),
+  );
+  expect(service.every(({ level, writes }) => level === "EACH_QUORUM" || writes.succeeded > 0)).toBe(true);
+}
+
 it("touches no cluster that is not marked, and names the way out", async () => {
+  await cluster.allowDrills(false);
   const look = async () => ({
     status: await cluster.status(),
     digests: await Promise.all(cluster.nodes.map(({ id }) => nodeDigest(cluster, id))),
@@ -85,35 +102,28 @@ it("touches no cluster that is not marked, and names the way out", async () => {
   expect(await look()).toEqual(before);
 });
 
-it("takes a region, a node and links away, and reports what that did", async () => {
-  const allowed = await atoll(["cluster", "drills", "on", "--data", cluster.dataDir, "--json"]);
-  expect(JSON.parse(allowed.stdout)).toMatchObject({ allowsDrills: true });
-  const drill = async (kind: string, target: string) =>
-    await passed(
-      await atoll(["drill", kind, target, "--data", cluster.dataDir, ...SHORT], { limitMs: 120_000 }),
-    );
-  const missingAt = ({ durability }: z.infer<typeof Report>, level: string) =>
-    durability.find((one) => one.level === level)?.missing;
+it("takes a region away, and reports what that did", async () => {
+  const report = await drillOf("region-loss", "eu-west");
+  expect(report).toMatchObject({ stopped: ["eu-west-1"], surviving: ["us-east", "ap-northeast"] });
+  expectServedElsewhere(report);
+});
 
-  const region = await drill("region-loss", "eu-west");
-  expect(region).toMatchObject({ stopped: ["eu-west-1"], surviving: ["us-east", "ap-northeast"] });
-  const node = await drill("node-loss", "us-east-1");
-  expect(node).toMatchObject({ stopped: ["us-east-1"], surviving: ["eu-west", "ap-northeast"] });
-  for (const { service } of [region, node]) {
-    // Nobody has a quorum in a region that is gone, and its clients are served elsewhere.
-    expect(service.filter(({ level }) => level === "EACH_QUORUM").map(({ rtoMs }) => rtoMs)).toEqual(
-      REGIONS.map(() => null),
-    );
-    expect(service.every(({ level, writes }) => level === "EACH_QUORUM" || writes.succeeded > 0)).toBe(true);
-  }
+it("takes a node away, and reports what that did", { tags: "long" }, async () => {
+  const report = await drillOf("node-loss", "us-east-1");
+  expect(report).toMatchObject({ stopped: ["us-east-1"], surviving: ["eu-west", "ap-northeast"] });
+  expectServedElsewhere(report);
+});
 
-  const link = await drill("link-cut", "ap-northeast");
-  expect(link).toMatchObject({ stopped: [], surviving: ["us-east", "eu-west"] });
-  expect(missingAt(link, "LOCAL_QUORUM")).toBeGreaterThan(0);
-  expect(missingAt(link, "EACH_QUORUM")).toBe(0);
-}, 300_000);
+it("cuts links, and reports which writes the other regions lacked", { tags: "long" }, async () => {
+  const report = await drillOf("link-cut", "ap-northeast");
+  expect(report).toMatchObject({ stopped: [], surviving: ["us-east", "eu-west"] });
+  const missingAt = (level: string) => report.durability.find((one) => one.level === level)?.missing;
+  expect(missingAt("LOCAL_QUORUM")).toBeGreaterThan(0);
+  expect(missingAt("EACH_QUORUM")).toBe(0);
+});
 
 it("brings back what it took away even if it is killed", async () => {
+  await cluster.allowDrills(true);
   const drill = spawnAtoll(["drill", "region-loss", "--data", cluster.dataDir, "--seconds", "60"]);
   const told = collect(drill.stderr);
   await until("the region to be gone", () => (told().includes("it is gone") ? undefined : told()));
@@ -126,7 +136,7 @@ it("brings back what it took away even if it is killed", async () => {
   });
 });
 
-it("measures what somebody else does to a cluster that is not marked", async () => {
+it("measures what somebody else does to a cluster that is not marked", { tags: "long" }, async () => {
   await cluster.allowDrills(false);
   const drill = spawnAtoll([
     "drill",

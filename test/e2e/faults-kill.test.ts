@@ -9,7 +9,7 @@ import { TestCluster } from "./support/test-cluster.js";
 const REGIONS = ["us-east"];
 const KILLS = 4;
 
-it("survives the kill of any node under load", async () => {
+it("survives the kill of any node under load", { tags: "long" }, async () => {
   const cluster = await TestCluster.start({ regions: REGIONS, nodesPerRegion: 3 });
   const clients = await Promise.all(REGIONS.map((region) => cluster.client(region)));
   const history = new History();

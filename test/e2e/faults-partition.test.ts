@@ -67,7 +67,9 @@ it("serves on both sides of a one-way cut, and converges after it", async () => 
   for (const db of clients) expect(await history.brokenIn(db, Load.bucket)).toEqual([]);
 });
 
-it("converges after both sides of a split wrote the same keys: one winner, or all siblings", async () => {
+it("converges after both sides of a split wrote the same keys: one winner, or all siblings", {
+  tags: "long",
+}, async () => {
   const cluster = await TestCluster.start(
     { regions: REGIONS, nodesPerRegion: 1 },
     { buckets: { reg: { conflict_log: true } } },

@@ -24,7 +24,7 @@ it("does not apply a write after its pause whose client had given up before", as
   expect((await notes.get("k")).value).toBe("first");
 });
 
-it("keeps serving beside a paused node, which catches up afterwards", async () => {
+it("keeps serving beside a paused node, which catches up afterwards", { tags: "long" }, async () => {
   const cluster = await TestCluster.start({ regions: REGIONS, nodesPerRegion: 3 });
   const clients = await Promise.all(REGIONS.map((region) => cluster.client(region)));
   const history = new History();

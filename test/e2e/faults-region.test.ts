@@ -12,7 +12,9 @@ import { TestCluster } from "./support/test-cluster.js";
 const REGIONS = ["us-east", "eu-west", "ap-northeast"];
 const LOST = "us-east";
 
-it("serves the clients of a killed region elsewhere, and at home again once it is back", async () => {
+it("serves the clients of a killed region elsewhere, and at home again once it is back", {
+  tags: "long",
+}, async () => {
   const cluster = await TestCluster.start({ regions: REGIONS, nodesPerRegion: 1 });
   const clients = await Promise.all(REGIONS.map((region) => cluster.client(region)));
   const [orphan] = clients;

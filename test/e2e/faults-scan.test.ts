@@ -8,7 +8,7 @@ const KEYS = Array.from({ length: 1_500 }, (_, at) => `k${String(at).padStart(5,
 /** Large enough that no window of a connection takes the whole scan at once. */
 const VALUE = "x".repeat(4_000);
 
-it("scans on while each node is killed in its turn, and rows come and go", async () => {
+it("scans on while each node is killed in its turn, and rows come and go", { tags: "long" }, async () => {
   const cluster = await TestCluster.start({ regions: ["eu-west"], nodesPerRegion: 3 });
   const db = await cluster.client("eu-west", { timeoutMs: 20_000 });
   const rows = db.register<string>("rows");

@@ -7,7 +7,7 @@ import { TestCluster } from "./support/test-cluster.js";
 const REGIONS = ["eu-west", "us-east"] as const;
 const KEYS = 40;
 
-it("is followed in both regions during a cut, and misses nothing of either", async () => {
+it("is followed in both regions during a cut, and misses nothing of either", { tags: "long" }, async () => {
   const cluster = await TestCluster.start({ regions: [...REGIONS], nodesPerRegion: 1 });
   const clients = await Promise.all(
     REGIONS.map((region) => cluster.client(region, { regionOnly: true, timeoutMs: 20_000 })),

@@ -11,7 +11,9 @@ const KEYS_PER_WRITER = 40;
 /** That changes come at all. */
 const CHANGES = 20;
 
-it("watches on while each node is killed in its turn, beginning with what exists", async () => {
+it("watches on while each node is killed in its turn, beginning with what exists", {
+  tags: "long",
+}, async () => {
   const cluster = await TestCluster.start({ regions: ["eu-west"], nodesPerRegion: 3 });
   const db = await cluster.client("eu-west", { timeoutMs: 20_000 });
   const rows = db.register<number>("rows");

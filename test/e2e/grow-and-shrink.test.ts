@@ -14,7 +14,6 @@ import { report } from "./support/report.js";
 import { PRESENT_SDK, releasedSdk } from "./support/sdks.js";
 import { SteadyLoad } from "./support/steady-load.js";
 
-const TIMEOUT_MS = 300_000;
 const KILLED = "eu-3";
 const NEWCOMERS = ["eu-4", "eu-5", "eu-6"];
 const LEAVING = ["eu-1", "eu-4", "eu-5", "us-2"];
@@ -124,56 +123,53 @@ async function equalDigests(nodes: Nodes): Promise<void> {
   });
 }
 
-it(
-  "grows to six nodes, loses one, gets a region and shrinks to three, and only writes at the lost node are in doubt",
-  async ({ annotate }) => {
-    const released = await releasedSdk();
-    if (released === undefined)
-      await annotate("the history lacks the released build, so its SDK is left out");
-    const sdks = released === undefined ? [PRESENT_SDK] : [PRESENT_SDK, released];
-    const nodes = new Nodes();
-    await nodes.start("eu-1");
-    const loads = await Promise.all(sdks.map((sdk) => SteadyLoad.start(sdk, nodes.clientOf("eu-1"), KILLED)));
-    const goOn = (when: string) => Promise.all(loads.map((load) => load.goesOn(when)));
+it("grows to six nodes, loses one, gets a region and shrinks to three, and only writes at the lost node are in doubt", {
+  tags: "long",
+}, async ({ annotate }) => {
+  const released = await releasedSdk();
+  if (released === undefined) await annotate("the history lacks the released build, so its SDK is left out");
+  const sdks = released === undefined ? [PRESENT_SDK] : [PRESENT_SDK, released];
+  const nodes = new Nodes();
+  await nodes.start("eu-1");
+  const loads = await Promise.all(sdks.map((sdk) => SteadyLoad.start(sdk, nodes.clientOf("eu-1"), KILLED)));
+  const goOn = (when: string) => Promise.all(loads.map((load) => load.goesOn(when)));
 
-    await Promise.all(["eu-2", KILLED].map((nodeId) => nodes.start(nodeId)));
-    await using admin = connectAdmin(nodes.clientOf("eu-2"));
-    await change(admin, holding("eu-2", KILLED));
-    expect(await holders(admin)).toEqual(["eu-1", "eu-2", KILLED]);
-    await goOn("at three nodes");
+  await Promise.all(["eu-2", KILLED].map((nodeId) => nodes.start(nodeId)));
+  await using admin = connectAdmin(nodes.clientOf("eu-2"));
+  await change(admin, holding("eu-2", KILLED));
+  expect(await holders(admin)).toEqual(["eu-1", "eu-2", KILLED]);
+  await goOn("at three nodes");
 
-    for (const nodeId of NEWCOMERS) await nodes.start(nodeId);
-    await admin.layout.plan(holding(...NEWCOMERS));
-    await admin.layout.apply({ maxMbps: SLOW_MBPS });
-    const death = await killWhileCopying(nodes, admin, loads);
-    await goOn("without a node");
-    // The move goes on without the dead node, up to the step in which it would hand over what only it has.
-    await moved(admin, ["copy", "both"]);
-    expect((await admin.layout.describe()).waitsFor).toEqual([KILLED]);
-    await admin.removeMember(KILLED);
-    await moved(admin, ["copy", "both", "leave"]);
-    expect(await holders(admin)).toEqual(["eu-1", "eu-2", ...NEWCOMERS]);
-    await goOn("at five nodes");
+  for (const nodeId of NEWCOMERS) await nodes.start(nodeId);
+  await admin.layout.plan(holding(...NEWCOMERS));
+  await admin.layout.apply({ maxMbps: SLOW_MBPS });
+  const death = await killWhileCopying(nodes, admin, loads);
+  await goOn("without a node");
+  // The move goes on without the dead node, up to the step in which it would hand over what only it has.
+  await moved(admin, ["copy", "both"]);
+  expect((await admin.layout.describe()).waitsFor).toEqual([KILLED]);
+  await admin.removeMember(KILLED);
+  await moved(admin, ["copy", "both", "leave"]);
+  expect(await holders(admin)).toEqual(["eu-1", "eu-2", ...NEWCOMERS]);
+  await goOn("at five nodes");
 
-    await Promise.all(["us-1", "us-2"].map((nodeId) => nodes.start(nodeId)));
-    await change(admin, holding("us-1", "us-2"));
-    expect(await holders(admin)).toEqual(["eu-1", "eu-2", ...NEWCOMERS, "us-1", "us-2"]);
-    await change(admin, { leaving: LEAVING });
-    for (const nodeId of LEAVING) {
-      const { code, stderr } = await nodes.processOf(nodeId).exit();
-      expect([nodeId, code, stderr]).toEqual([nodeId, 0, expect.stringContaining("has left the cluster")]);
-    }
-    expect(await holders(admin)).toEqual(STAYING);
-    await goOn("at three nodes of two regions");
-    await Promise.all(loads.map((load) => load.stop()));
+  await Promise.all(["us-1", "us-2"].map((nodeId) => nodes.start(nodeId)));
+  await change(admin, holding("us-1", "us-2"));
+  expect(await holders(admin)).toEqual(["eu-1", "eu-2", ...NEWCOMERS, "us-1", "us-2"]);
+  await change(admin, { leaving: LEAVING });
+  for (const nodeId of LEAVING) {
+    const { code, stderr } = await nodes.processOf(nodeId).exit();
+    expect([nodeId, code, stderr]).toEqual([nodeId, 0, expect.stringContaining("has left the cluster")]);
+  }
+  expect(await holders(admin)).toEqual(STAYING);
+  await goOn("at three nodes of two regions");
+  await Promise.all(loads.map((load) => load.stop()));
 
-    await equalDigests(nodes);
-    for (const load of loads) {
-      const { broken, figures } = await load.verdict(death);
-      report({ sdk: load.name, ...figures });
-      const none = { failed: [], failedAtOtherNodes: [], registers: [], counters: [] };
-      expect.soft(broken, `promises to the ${load.name} SDK`).toEqual(none);
-    }
-  },
-  TIMEOUT_MS,
-);
+  await equalDigests(nodes);
+  for (const load of loads) {
+    const { broken, figures } = await load.verdict(death);
+    report({ sdk: load.name, ...figures });
+    const none = { failed: [], failedAtOtherNodes: [], registers: [], counters: [] };
+    expect.soft(broken, `promises to the ${load.name} SDK`).toEqual(none);
+  }
+});

@@ -209,7 +209,7 @@ describe("from TypeScript", () => {
 });
 
 /** npm takes a git URL as a checkout: it installs the tools, runs `prepare`, and packs what is there then. */
-test("from a git URL, npm finds a checkout that its own script builds", async () => {
+test("from a git URL, npm finds a checkout that its own script builds", { tags: "long" }, async () => {
   const source = join(project, "source");
   const left = new Set(
     [".git", ".atoll", "coverage", "dist", "node_modules"].map((name) => join(ROOT, name)),

@@ -66,7 +66,7 @@ class Consumer {
   }
 }
 
-it("is followed by consumers that come, go and die", async () => {
+it("is followed by consumers that come, go and die", { tags: "long" }, async () => {
   const cluster = await TestCluster.start({ regions: ["eu-west"], nodesPerRegion: 3 });
   const db = await cluster.client("eu-west", { timeoutMs: 20_000 });
   const rows = db.register<number>("rows");

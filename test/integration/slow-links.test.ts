@@ -18,7 +18,9 @@ const VALUE = randomBytes(8 * MEBIBYTE);
 /** The value takes over eight seconds. */
 const SLOW = { delayMs: 5, jitterFraction: 0, bitsPerSecond: 8_000_000 };
 
-it("a value that was written while a region was cut off reaches it over a slow link", async () => {
+it("a value that was written while a region was cut off reaches it over a slow link", {
+  tags: "long",
+}, async () => {
   const folder = await mkdtemp(join(tmpdir(), "atoll-slow-links-"));
   onTestFinished(() => rm(folder, { recursive: true, force: true }));
   const host = "127.0.0.1";
