@@ -3,14 +3,18 @@
  * expect: this one has to offer at least as much, and may add to it.
  */
 import { execFile } from "node:child_process";
-import { dirname, join } from "node:path";
-import { pathToFileURL } from "node:url";
+import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { z } from "zod";
 import { settingsSchema } from "../../src/server/config/schema.js";
 import { atoll, MAIN, SingleNode } from "./cli-fixture.js";
-import { hasReleasedBuild, releasedCommand } from "./support/released-build.js";
+import {
+  hasReleasedBuild,
+  releasedCommand,
+  releasedFolder,
+  releasedModule,
+} from "./support/released-build.js";
 import { type Results, resultsOfScript, steady } from "./support/released-script.js";
 
 const ROOT = join(import.meta.dirname, "..", "..");
@@ -67,8 +71,7 @@ describe.skipIf(!(await hasReleasedBuild()))("this build", () => {
   });
 
   it("takes every setting, with every value that it could have", async () => {
-    const module = pathToFileURL(join(dirname(released), "..", "server", "config-schema.js"));
-    const before: { settingsSchema: z.ZodType } = await import(module.href);
+    const before = await releasedModule<{ settingsSchema: z.ZodType }>("server/config-schema.js");
     const [was, is] = [before.settingsSchema, settingsSchema].map((schema) =>
       Setting.parse(z.toJSONSchema(schema, { io: "input" })),
     );
@@ -82,7 +85,7 @@ describe.skipIf(!(await hasReleasedBuild()))("this build", () => {
       modules: [{ path: "proto" }],
       breaking: { use: ["FILE"], except: ["FILE_SAME_GO_PACKAGE"] },
     };
-    const against = join(dirname(released), "..", "..", "..", "proto");
+    const against = join(await releasedFolder(), "proto");
     const args = ["breaking", "--config", JSON.stringify(rules), "--against", against];
     const problems = await promisify(execFile)(join(ROOT, "node_modules", ".bin", "buf"), args, {
       cwd: ROOT,

@@ -3,6 +3,7 @@ import { execFile } from "node:child_process";
 import { existsSync, readdirSync } from "node:fs";
 import { mkdir, mkdtemp, rename, rm, symlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import { build } from "esbuild";
 
@@ -20,11 +21,20 @@ export async function hasReleasedBuild(): Promise<boolean> {
   );
 }
 
-/** Builds it once, below `node_modules`. Returns the path of its command. */
+/** The path of its command. */
 export async function releasedCommand(): Promise<string> {
+  return join(await releasedFolder(), "dist", "src", "cli", "main.js");
+}
+
+/** Loads one of its modules. @param path below `src`, as in `client/index.js` */
+export async function releasedModule<Module>(path: string): Promise<Module> {
+  return await import(pathToFileURL(join(await releasedFolder(), "dist", "src", path)).href);
+}
+
+/** Builds it once, below `node_modules`. Returns the folder with its sources and its `dist`. */
+export async function releasedFolder(): Promise<string> {
   const folder = join(ROOT, "node_modules", ".cache", `atoll-${RELEASED}`);
-  const main = join(folder, "dist", "src", "cli", "main.js");
-  if (existsSync(join(folder, "built"))) return main;
+  if (existsSync(join(folder, "built"))) return folder;
   // Several test files may build it at the same time. Each builds apart, and the first one that is done gives the folder its name.
   await mkdir(dirname(folder), { recursive: true });
   const own = await mkdtemp(`${folder}-`);
@@ -35,7 +45,7 @@ export async function releasedCommand(): Promise<string> {
     await rm(own, { recursive: true, force: true });
     if (!existsSync(join(folder, "built"))) throw error;
   }
-  return main;
+  return folder;
 }
 
 async function buildIn(folder: string): Promise<void> {

@@ -2,8 +2,7 @@
  * Lets the released build and its SDK write the data folders of a cluster of three. In the end eu-3 is away, the others keep hints for
  * it, and two rows of eu-1 are damaged.
  */
-import { dirname, join } from "node:path";
-import { pathToFileURL } from "node:url";
+import { join } from "node:path";
 import { expect } from "vitest";
 import { builtPrograms, type LocalCluster, startCluster } from "../../../cluster/index.js";
 import type { AtollClient, Consistency } from "../../../src/client/index.js";
@@ -14,7 +13,7 @@ import { partitionOf } from "../../../src/topology/partition.js";
 import type { ClusterFolders } from "./folder-cluster.js";
 import { STARTS_WITHIN_MS } from "./node-process.js";
 import { until } from "./polling.js";
-import { releasedCommand } from "./released-build.js";
+import { releasedCommand, releasedModule } from "./released-build.js";
 import {
   BUCKET,
   DAMAGED,
@@ -43,7 +42,7 @@ const CALL_TIMEOUT_MS = 30_000;
 /** @param dataDir an empty folder, which the caller removes */
 export async function writeReleasedFolders(dataDir: string): Promise<ReleasedFolders> {
   const command = await releasedCommand();
-  const sdk: Sdk = await import(pathToFileURL(join(dirname(command), "..", "client", "index.js")).href);
+  const sdk = await releasedModule<Sdk>("client/index.js");
   const cluster = await startCluster({
     dataDir,
     regions: ["eu"],
