@@ -15,7 +15,7 @@ import {
   releasedFolder,
   releasedModule,
 } from "./support/released-build.js";
-import { type Results, resultsOfScript, steady } from "./support/released-script.js";
+import { FAILING, maskVarying, type Results, resultsOfScript } from "./support/released-script.js";
 
 const ROOT = join(import.meta.dirname, "..", "..");
 const PARTITIONS = 4;
@@ -39,12 +39,18 @@ describe.skipIf(!(await hasReleasedBuild()))("this build", () => {
   afterAll(() => Promise.all([releasedNode?.stop(), node?.stop()]));
 
   it("has every verb and flag of the released one", async () => {
-    const words = await wordsOf(released);
+    const words = await verbsAndFlags(released);
     expect(words).toContain("admin quarantine export --data <>");
-    expect(lacking(words, await wordsOf(MAIN))).toEqual([]);
+    expect(lacking(words, await verbsAndFlags(MAIN))).toEqual([]);
   });
 
   it("gives a script the same results and exit codes", () => {
+    // A command that both builds refuse by mistake would compare as equal, and show nothing.
+    expect(Object.keys(wanted).filter((command) => wanted[command]?.code !== 0)).toEqual([
+      "get nothing",
+      "get gone",
+      ...FAILING,
+    ]);
     expect(wanted["get city"]).toMatchObject({ code: 0, lines: [{ value: "Bergen" }] });
     expect(results).toMatchObject(wanted);
   });
@@ -65,7 +71,11 @@ describe.skipIf(!(await hasReleasedBuild()))("this build", () => {
     const answerOf = async ({ admin }: SingleNode) => {
       const answer = await fetch(`http://${admin}${path}`);
       const [type, text] = [answer.headers.get("content-type"), await answer.text()];
-      return { status: answer.status, type, body: type?.includes("json") ? JSON.parse(text, steady) : text };
+      return {
+        status: answer.status,
+        type,
+        body: type?.includes("json") ? JSON.parse(text, maskVarying) : text,
+      };
     };
     expect(await answerOf(node)).toMatchObject(await answerOf(releasedNode));
   });
@@ -102,7 +112,7 @@ function lacking(wanted: readonly string[], offered: readonly string[]): string[
 }
 
 /** Each verb below `verbs`, and each of its flags. `<>` stands for the value of a flag. */
-async function wordsOf(main: string, verbs: readonly string[] = []): Promise<string[]> {
+async function verbsAndFlags(main: string, verbs: readonly string[] = []): Promise<string[]> {
   const { stdout } = await atoll([...verbs, "--help"], { main });
   const flags = [...stdout.matchAll(/^ {2}(?:(-\w), )?(--[\w-]+)( <)?/gm)].flatMap(([, short, long, value]) =>
     [short, long].flatMap((flag) => (flag === undefined ? [] : value === undefined ? flag : `${flag} <>`)),
@@ -110,7 +120,7 @@ async function wordsOf(main: string, verbs: readonly string[] = []): Promise<str
   const words = ["", ...flags].map((flag) => [...verbs, flag].join(" ").trim());
   const listed = /^Commands:\n(.*?)(?:\n\n|$(?!\n))/ms.exec(stdout)?.[1] ?? "";
   for (const [verb] of listed.matchAll(/(?<=^ {2})[a-z-]+/gm))
-    if (verb !== "help") words.push(...(await wordsOf(main, [...verbs, verb])));
+    if (verb !== "help") words.push(...(await verbsAndFlags(main, [...verbs, verb])));
   return words;
 }
 

@@ -2,7 +2,7 @@
 import { mkdtempDisposable } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { SingleNode } from "../cli-fixture.js";
+import { atoll, atollAlone, type SingleNode } from "../cli-fixture.js";
 
 const COMMANDS = [
   "get nothing",
@@ -54,7 +54,14 @@ const COMMANDS = [
   "admin conflicts",
 ];
 /** The released command prints its error only if its process has run no other command, so each of these gets a new one. */
-const FAILING = ["put city Oslo --if-absent", "get city --consistency THREE", "get city --consistency SOME"];
+export const FAILING = [
+  "put city Oslo --if-absent",
+  "get city --consistency THREE",
+  "get city --consistency SOME",
+];
+
+/** A busy machine may take this long. */
+const TIMEOUT_MS = "50000";
 
 /** The values of these fields differ from one run to the next, or are for people to read. */
 const VARYING = new Set([
@@ -76,7 +83,7 @@ const DIGEST = /^[0-9a-f]{16}$/;
 
 interface Result {
   readonly code: number | string | null;
-  /** The documents on stdout, as `steady` has left them. */
+  /** The documents on stdout, as `maskVarying` has left them. */
   readonly lines: readonly unknown[];
 }
 
@@ -91,16 +98,17 @@ export async function resultsOfScript(node: SingleNode, main: string): Promise<R
     const words = command
       .split(" ")
       .map((word) => (word === "FILE" ? join(folder.path, "rows.jsonl") : word));
-    const options = FAILING.includes(command) ? { main, execArgv: [] } : { main };
-    const { code, stdout } = await node.run([...words, "--json"], options);
+    const run = FAILING.includes(command) ? atollAlone : atoll;
+    const args = [...words, "--json", "--endpoint", node.endpoint, "--timeout", TIMEOUT_MS];
+    const { code, stdout } = await run(args, { main });
     const lines = stdout.split("\n").filter((line) => line !== "");
-    results[command] = { code, lines: lines.map((line) => JSON.parse(line, steady)) };
+    results[command] = { code, lines: lines.map((line) => JSON.parse(line, maskVarying)) };
   }
   return results;
 }
 
-/** A reviver for `JSON.parse` that puts the name of its type in place of each value that varies. */
-export function steady(field: string, value: unknown): unknown {
+/** A reviver for `JSON.parse`. It replaces each value that varies between runs with the name of its type. */
+export function maskVarying(field: string, value: unknown): unknown {
   // The released build gave null as the token of a watch that had ended amid the existing rows. Such a watch can go on now.
   if (field === "token") return "string or null";
   // The admin port lists its paths, which have become more.
