@@ -15,7 +15,7 @@ import { wholeNumberIn } from "./number-options.js";
 const DEFAULT_TIMEOUT_MS = 5_000;
 /** For verbs that change the layout. Members that do not agree say so after eight seconds or more, and name who is missing. */
 export const LAYOUT_TIMEOUT_MS = 15_000;
-/** For verbs that keep the cluster busy with many requests at a time, which wait for each other. */
+/** For verbs that keep the cluster busy with many requests at a time, which wait for each other, and for those that search all partitions. */
 export const BULK_TIMEOUT_MS = 30_000;
 /** The files of a connection over TLS: their name in the SDK, the flag, and what stands in for it. */
 const TLS_FILES = [

@@ -66,13 +66,13 @@ export function bucketCommand(): Command {
 
   addEndpointOptions(
     command.command("list", { isDefault: true }).description("list the buckets (default)"),
-    undefined,
+    BULK_TIMEOUT_MS,
     ANY_NODE,
   ).action(async (options: EndpointOptions) => show(options, await bucketsOf(options)));
 
   addEndpointOptions(
     command.command("describe").description("show one bucket").argument("<BUCKET>", "its name"),
-    undefined,
+    BULK_TIMEOUT_MS,
     ANY_NODE,
   ).action(async (name: string, options: EndpointOptions) => {
     const survey = await bucketsOf(options);

@@ -5,7 +5,7 @@ import { AtollError } from "../errors/atoll-error.js";
 import type { ConsistencyLevel } from "../options/consistency.js";
 import type { AccessChanged } from "./access-admin.js";
 import { checkFields, checkText } from "./argument-types.js";
-import type { AdminCallOptions } from "./call-options.js";
+import { type AdminCallOptions, SEARCH_TIMEOUT_MS } from "./call-options.js";
 
 /** What a bucket has of one data type. */
 export interface BucketContents {
@@ -80,8 +80,9 @@ export class BucketAdmin {
 
   /** Like `list`, and tells whether buckets may be missing, because some partitions could not be searched. */
   async survey(options: AdminCallOptions = {}): Promise<BucketSurvey> {
-    const reply = await this.#send<admin.ListBucketsResponse__Output>(options, (callOptions, done) =>
-      this.#stub.listBuckets({}, callOptions, done),
+    const reply = await this.#send<admin.ListBucketsResponse__Output>(
+      { ...options, timeoutMs: options.timeoutMs ?? SEARCH_TIMEOUT_MS },
+      (callOptions, done) => this.#stub.listBuckets({}, callOptions, done),
     );
     const buckets = reply.buckets.map(({ contents, name, settings }) => ({
       name,

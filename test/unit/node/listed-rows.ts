@@ -17,6 +17,8 @@ export class ListedRows {
   scans = 0;
   rowsListed = 0;
   rowsRead = 0;
+  /** The most scans that were under way at the same time. */
+  scansAtOnce = 0;
   /** The scan with this number fails. The first one has 1. */
   failingScan = 0;
   readonly #turns: (() => void)[] = [];
@@ -57,5 +59,6 @@ export class ListedRows {
     const isFailing = ++this.scans === this.failingScan;
     this.rowsListed += rowKeys.length;
     this.#turns.push(() => (isFailing ? done(new Error("the disk is gone"), []) : done(undefined, rowKeys)));
+    this.scansAtOnce = Math.max(this.scansAtOnce, this.#turns.length);
   }
 }

@@ -116,10 +116,61 @@ describe("the contents of buckets", () => {
     expect(disk.rowsListed).toBeLessThan(180_000);
   });
 
+  it("of many large buckets take about one scan for each bucket and partition, and few rows", () => {
+    const disk = new ListedRows();
+    const names = [..."abcdefghijklmnopqrstuvwxyz"];
+    const replicas = Array(256).fill(disk.replica(names.flatMap((name) => keysOf(name, 80))));
+    expect(told(disk, replicas)).toEqual(once(...names.map((name) => bucket(name, 20_480, true))));
+    expect(disk.scans).toBeLessThan(1.5 * 256 * names.length);
+    expect(disk.rowsListed).toBeLessThan(250_000);
+    expect(disk.rowsRead).toBeLessThan(1_100 * names.length);
+  });
+
+  it("of many small buckets share their scans", () => {
+    const disk = new ListedRows();
+    const names = [..."abcdefghijklmnopqrstuvwxyz"];
+    const replica = disk.replica(names.flatMap((name) => keysOf(name, 3)));
+    expect(told(disk, [replica])).toEqual(once(...names.map((name) => bucket(name, 3, false))));
+    expect(disk.scans).toBeLessThan(names.length / 2);
+  });
+
+  it("count all rows of thousands that are spread thinly, and read a part of their values", () => {
+    const disk = new ListedRows();
+    const replicas = Array(1_000).fill(disk.replica(keysOf("a", 5)));
+    expect(told(disk, replicas)).toEqual(once(bucket("a", 5_000, true)));
+    expect(disk.rowsRead).toBeLessThan(1_100);
+  });
+
+  it("are exact for each number of rows that a small bucket may have between two others", () => {
+    for (let before = 0; before <= 33; before++)
+      for (let rows = 1; rows <= 63; rows++) {
+        const disk = new ListedRows();
+        const replica = disk.replica([...keysOf("a", before), ...keysOf("b", rows), ...keysOf("c", 1)]);
+        const first = before === 0 ? [] : [bucket("a", before, false)];
+        expect(told(disk, [replica])).toEqual(
+          once(...first, bucket("b", rows, false), bucket("c", 1, false)),
+        );
+      }
+  });
+
+  it("are searched in several partitions at once, but not in all, because each scan waits for a turn of a busy node", () => {
+    const disk = new ListedRows();
+    told(disk, Array(256).fill(disk.replica(keysOf("a", 1))));
+    expect(disk.scansAtOnce).toBeGreaterThan(2);
+    expect(disk.scansAtOnce).toBeLessThan(32);
+  });
+
   it("of a bucket that is large in one partition, as with one large set, do not count it for the others", () => {
     const disk = new ListedRows();
     const replicas = [disk.replica(keysOf("a", 25_000)), disk.replica(keysOf("a", 3)), disk.replica([])];
     expect(told(disk, replicas)).toEqual(once(bucket("a", 25_003, true)));
+  });
+
+  it.each([70, 900])("do not take one large set for the size of partitions with %i rows", (rows) => {
+    const disk = new ListedRows();
+    const others = Array(100).fill(disk.replica(keysOf("a", rows)));
+    const replicas = [disk.replica(keysOf("a", 50_000)), ...others];
+    expect(told(disk, replicas)).toEqual(once(bucket("a", 50_000 + 100 * rows, true)));
   });
 
   it("weigh a large value like any other that was read, and not by the rows of its partition", () => {
