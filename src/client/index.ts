@@ -50,6 +50,7 @@ export type {
   CatchUpProgress,
   Conflict,
   ConflictSide,
+  DigestProgress,
   LayoutDispute,
   NodeDigest,
   NodeLag,

@@ -12,6 +12,7 @@ export type {
   AskersLayout,
   ConflictPage,
   ConflictQuery,
+  DigestProgress,
   DigestReport,
   FrontApi,
   FsyncPolicy,

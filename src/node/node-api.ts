@@ -304,6 +304,13 @@ export interface DigestReport {
   readonly rows: number;
 }
 
+export interface DigestProgress {
+  readonly partitionsDone: number;
+  readonly partitionsTotal: number;
+  /** Tombstones do not count. */
+  readonly rowsRead: number;
+}
+
 /** Monotonic counts since the node object was built, for metrics: name (snake_case, no prefix) to value. */
 export type NodeCounters = Readonly<Record<string, number>>;
 
@@ -414,7 +421,14 @@ export interface NodeApi {
   delays(): DelayReport;
   /** What is kept for each peer that is away, or was since the node object was built. */
   hints(): readonly PeerHints[];
-  digest(done: (error: Error | undefined, report: DigestReport | undefined) => void): void;
+  /**
+   * @param onProgress is called after each few rows, and never before this returns. It gets undefined while the node still reads for an earlier caller
+   * @returns the function that gives the digest up. Nothing is called back afterwards
+   */
+  digest(
+    done: (error: Error | undefined, report: DigestReport | undefined) => void,
+    onProgress?: (progress: DigestProgress | undefined) => void,
+  ): () => void;
   /**
    * Removes a dead member for good: its number is never used again, and when it comes back it is refused. Done once the
    * next layout is durable here and this node goes by it. The others learn of it from this one.

@@ -28,7 +28,6 @@ import type {
   ConflictPage,
   ConflictQuery,
   DelayReport,
-  DigestReport,
   FrontApi,
   LagReport,
   LayoutOutcome,
@@ -120,9 +119,10 @@ export abstract class NodeFront implements FrontApi {
     return this.started?.counters.snapshot() ?? {};
   }
 
-  digest(done: (error: Error | undefined, report: DigestReport | undefined) => void): void {
-    if (this.started === undefined) return done(this.noStore, undefined);
-    this.started.digest.ask(done);
+  digest(...[done, onProgress]: Parameters<NodeApi["digest"]>): () => void {
+    if (this.started !== undefined) return this.started.digest.ask(done, onProgress);
+    done(this.noStore, undefined);
+    return () => {};
   }
 
   bucketContents(...[timeoutMs, done]: Parameters<NodeApi["bucketContents"]>): void {

@@ -54,6 +54,7 @@ import { LayoutDoubt } from "./layout-doubt.js";
 import type {
   ConflictPage,
   ConflictQuery,
+  DigestProgress,
   DigestReport,
   NodeApi,
   NodeEnd,
@@ -100,8 +101,8 @@ export class StartedNode {
   readonly counters = new Counters();
   readonly links: PeerLinks;
   readonly operations: OperationsInFlight;
-  readonly digest = new SharedRead<DigestReport>((done) =>
-    digestOf([...this.replicas.values()], (next) => this.inLaterTurn(next), done),
+  readonly digest = new SharedRead<DigestReport, DigestProgress>((done, advanced) =>
+    digestOf([...this.replicas.values()], { pause: (next) => this.inLaterTurn(next), advanced, done }),
   );
   readonly contents: ClusterContents;
   readonly #runtime: Runtime;

@@ -51,6 +51,8 @@ export type * from "./generated/atoll/admin/v1/PeerLag.js";
 export type * from "./generated/atoll/admin/v1/PeerStatus.js";
 export type * from "./generated/atoll/admin/v1/PlannedFlow.js";
 export type * from "./generated/atoll/admin/v1/PlannedMember.js";
+export type * from "./generated/atoll/admin/v1/ReadDigestRequest.js";
+export type * from "./generated/atoll/admin/v1/ReadDigestResponse.js";
 export type * from "./generated/atoll/admin/v1/ReadPartitionRequest.js";
 export type * from "./generated/atoll/admin/v1/ReadPartitionResponse.js";
 export type * from "./generated/atoll/admin/v1/RegionDelay.js";

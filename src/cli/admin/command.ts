@@ -12,18 +12,12 @@ import {
   singleEndpointOf,
 } from "../client-options.js";
 import { withAdmin } from "../client-session.js";
-import {
-  CommandFailure,
-  EXIT,
-  failed,
-  printDocument,
-  report as reportFailure,
-  usageError,
-} from "../failure.js";
+import { CommandFailure, EXIT, printDocument, report as reportFailure, usageError } from "../failure.js";
 import { ProgressBar } from "../progress-bar.js";
 import { initCommand, tokenCommand, userCommand, whoamiCommand } from "./access-commands.js";
 import { conflictsCommand } from "./conflicts-command.js";
-import { compareDigests, coverageText, type IdentifiedDigest } from "./digests.js";
+import { compareDigests, coverageText } from "./digests.js";
+import { fetchDigests } from "./fetch-digests.js";
 import { finalizeCommand } from "./finalize-command.js";
 import { layoutCommand } from "./layout-command.js";
 import { quarantineCommand } from "./quarantine-command.js";
@@ -92,18 +86,14 @@ export function adminCommand(): Command {
 
   verb(command, "digest", "digests of a node's live data; of several nodes, whether they hold the same")
     .addHelpText("after", DIGEST_HELP)
-    .action(async (options: EndpointOptions) => {
+    .action(async (options: EndpointOptions, self: Command) => {
       const endpoints = endpointsOf(options);
       checkCount(endpoints);
-      const [only, ...more] = endpoints;
-      if (only !== undefined && more.length === 0) {
-        const digest = await withAdmin(only, options, (admin) =>
-          admin.digest({ timeoutMs: options.timeout }),
-        );
-        print(options, digest, digestText, ({ partitions, all }) => ({ partitions, all }));
-        return;
-      }
-      const digests = await Promise.all(endpoints.map((endpoint) => identifiedDigest(endpoint, options)));
+      const timeoutMs = self.getOptionValueSource("timeout") === "default" ? undefined : options.timeout;
+      const digests = await fetchDigests(endpoints, options, timeoutMs);
+      const [only, ...more] = digests;
+      if (only !== undefined && more.length === 0)
+        return print(options, only, digestText, ({ partitions, all }) => ({ partitions, all }));
       const comparison = compareDigests(endpoints, digests);
       print(options, comparison, (each) => `${coverageText(each)}\n\n${comparisonText(each)}`);
       if (!comparison.equal) process.exitCode = EXIT.failed;
@@ -139,6 +129,8 @@ partitionsDiffering, rowsRepaired, rowsHealed, nodesMissed}, with rowsLost if no
 rowsWaiting if some are still damaged.`;
 
 const DIGEST_HELP = `
+A node reads all its rows for this, which takes minutes if it has many millions. Without --timeout, the command waits for as long as
+the nodes report progress, and gives up on one that is silent for 5 seconds. With --timeout, that is the limit for the whole digest.
 With several endpoints, the nodes are compared by the partitions that they share. A node that is named twice counts once.
 Exits with 1 when they differ, or when nothing can be compared.
 With --json: {partitions: {id: hash}, all}; with several endpoints {equal, nodes: [{endpoint, nodeId, all}], differing,
@@ -212,23 +204,6 @@ async function repair(endpoint: string, options: RepairOptions): Promise<RepairO
   } finally {
     bar.clear();
   }
-}
-
-/**
- * The cluster and the start of a node tell whether two with the same id are one. They are asked for on the connection of the digest, because
- * a balancer may give the next connection to another node.
- */
-function identifiedDigest(endpoint: string, options: EndpointOptions): Promise<IdentifiedDigest> {
-  return withAdmin(endpoint, options, async (admin) => {
-    const digest = await admin.digest({ timeoutMs: options.timeout });
-    const { clusterId, incarnation, nodeId } = await admin.status({ timeoutMs: options.timeout });
-    if (nodeId !== digest.nodeId)
-      throw failed(
-        `${endpoint} has led to ${digest.nodeId}, and then to ${nodeId}, so nothing was compared`,
-        "Name each node by its own address.",
-      );
-    return { ...digest, identity: `${clusterId} ${nodeId} ${incarnation}` };
-  });
 }
 
 function print<Report extends object>(

@@ -2,7 +2,14 @@
  * The operator's client: it asks one named node for its status, lag, hints and digest, and starts repairs. It never
  * fails over, because the answer is about that node.
  */
-import type { ClientUnaryCall, CallOptions as GrpcCallOptions, requestCallback } from "@grpc/grpc-js";
+import {
+  type ClientReadableStream,
+  type ClientUnaryCall,
+  type CallOptions as GrpcCallOptions,
+  status as grpcStatus,
+  Metadata,
+  type requestCallback,
+} from "@grpc/grpc-js";
 import { AdminServiceClient, type admin, type kv, kvService } from "../../wire/index.js";
 import { channelOptions, channelSecurity, closeStub } from "../channels/channel.js";
 import { type OwnExpiry, ownExpiryOf } from "../channels/own-expiry.js";
@@ -25,6 +32,7 @@ import { LayoutAdmin } from "./layout-admin.js";
 import {
   type Blocker,
   type Conflict,
+  type DigestProgress,
   type NodeDigest,
   type NodeLag,
   type NodeStatus,
@@ -38,6 +46,8 @@ export interface AdminConflictOptions extends AdminCallOptions, ConflictSelectio
 
 interface AdminDigestOptions extends AdminCallOptions {
   readonly summaryOnly?: boolean;
+  /** Hears how far it is, unless the node has an earlier version. */
+  readonly onProgress?: (progress: DigestProgress) => void;
 }
 
 /** What a repair may set. */
@@ -50,7 +60,7 @@ export interface AdminRepairOptions extends AdminCallOptions {
 
 const CALL = { timeoutMs: true, signal: "signal" } as const;
 const CALL_OPTIONS = optionNames<AdminCallOptions>(CALL);
-const DIGEST_OPTIONS = optionNames<AdminDigestOptions>({ ...CALL, summaryOnly: "boolean" });
+const DIGEST_OPTIONS = optionNames<AdminDigestOptions>({ ...CALL, summaryOnly: "boolean", onProgress: true });
 const REPAIR_OPTIONS = optionNames<AdminRepairOptions>({ ...CALL, full: "boolean", onProgress: true });
 const CONFLICT_OPTIONS = optionNames<AdminConflictOptions>({
   ...CALL,
@@ -172,14 +182,32 @@ export class AdminClient implements AsyncDisposable {
     }));
   }
 
-  /** Digests of the node's live data, by partition unless `summaryOnly`. */
+  /**
+   * Digests of the node's live data, by partition unless `summaryOnly`. The node reads all its rows for that. Without `timeoutMs` it may take as long
+   * as it needs, unless it is silent for five seconds; aborting ends it.
+   */
   async digest(options: AdminDigestOptions = {}): Promise<NodeDigest> {
     checkOptions(options, DIGEST_OPTIONS);
+    checkListener(options.onProgress);
     const request = { isSummaryOnly: options.summaryOnly ?? false };
-    const { nodeId, partitions, all, rows } = await this.#call<admin.GetDigestResponse__Output>(
-      options,
-      (callOptions, done) => this.#stub.getDigest(request, callOptions, done),
+    const digest = await this.#follow<admin.ReadDigestResponse__Output>(
+      { ...options, silenceMs: options.timeoutMs === undefined ? TIMEOUT_MS_DEFAULT : undefined },
+      (callOptions) => this.#stub.readDigest(request, callOptions),
+      ({ digest, partitionsDone, partitionsTotal, rowsRead }) => {
+        if (!digest) options.onProgress?.({ partitionsDone, partitionsTotal, rowsRead: Number(rowsRead) });
+      },
+    ).then(
+      (last) => last.digest,
+      (error: AtollError) => {
+        if (error.code !== "UNIMPLEMENTED") throw error;
+        // A node of an earlier version can only answer at the end.
+        return this.#call<admin.GetDigestResponse__Output>(options, (callOptions, done) =>
+          this.#stub.getDigest(request, callOptions, done),
+        );
+      },
     );
+    if (!digest) throw AtollError.from(new Error("the node answered without a digest"));
+    const { nodeId, partitions, all, rows } = digest;
     return { nodeId, partitions: { ...partitions }, all, rows: Number(rows) };
   }
 
@@ -189,32 +217,13 @@ export class AdminClient implements AsyncDisposable {
    */
   async repair(options: AdminRepairOptions = {}): Promise<RepairProgress> {
     checkOptions(options, REPAIR_OPTIONS);
-    const { full = false, signal, timeoutMs, onProgress } = options;
-    if (onProgress !== undefined && typeof onProgress !== "function")
-      throw AtollError.invalid(
-        "onProgress",
-        `onProgress is ${given(onProgress)}: give a function, or leave it out`,
-      );
-    this.#checkWanted(signal);
-    const deadline =
-      timeoutMs === undefined ? {} : { deadline: new Date(Date.now() + checkTimeoutMs(timeoutMs)) };
-    const call = this.#stub.repair({ isFull: full }, deadline);
-    const unheed = signal === undefined ? undefined : onAbort(signal, () => call.cancel());
-    try {
-      let last: RepairProgress | undefined;
-      for await (const step of call) {
-        last = progressOf(step);
-        onProgress?.(last);
-      }
-      if (last === undefined) throw new Error("the node answered with no message");
-      return last;
-    } catch (thrown) {
-      throw signal?.aborted ? AtollError.cancelled(signal.reason) : await this.#told(thrown);
-    } finally {
-      unheed?.();
-      // If `onProgress` has thrown, the node would go on with the repair.
-      call.cancel();
-    }
+    checkListener(options.onProgress);
+    const last = await this.#follow<admin.RepairResponse__Output>(
+      options,
+      (callOptions) => this.#stub.repair({ isFull: options.full ?? false }, callOptions),
+      (step) => options.onProgress?.(progressOf(step)),
+    );
+    return progressOf(last);
   }
 
   /**
@@ -344,11 +353,61 @@ export class AdminClient implements AsyncDisposable {
     }
   }
 
+  /** Reads a stream to its end, and resolves to its last message. With `silenceMs`, it fails if the node sends nothing for so long. */
+  async #follow<Step>(
+    { signal, silenceMs, timeoutMs }: AdminCallOptions & { readonly silenceMs?: number | undefined },
+    begin: (options: GrpcCallOptions) => ClientReadableStream<Step>,
+    onStep: (step: Step) => void,
+  ): Promise<Step> {
+    this.#checkWanted(signal);
+    const call = begin(
+      timeoutMs === undefined ? {} : { deadline: new Date(Date.now() + checkTimeoutMs(timeoutMs)) },
+    );
+    const unheed = signal === undefined ? undefined : onAbort(signal, () => call.cancel());
+    const silence =
+      silenceMs === undefined ? undefined : setTimeout(() => call.destroy(silentFor(silenceMs)), silenceMs);
+    try {
+      let last: Step | undefined;
+      for await (const step of call) {
+        last = step;
+        onStep(step);
+        silence?.refresh();
+      }
+      if (last === undefined) throw new Error("the node answered with no message");
+      return last;
+    } catch (thrown) {
+      throw signal?.aborted ? AtollError.cancelled(signal.reason) : await this.#told(thrown);
+    } finally {
+      clearTimeout(silence);
+      unheed?.();
+      // After a silence, or if `onStep` has thrown, the node would go on with its work.
+      call.cancel();
+    }
+  }
+
   async #told(thrown: unknown): Promise<AtollError> {
     const error = AtollError.from(thrown);
     const told = AtollError.from(await withTlsTold(error, this.#endpoint, this.#usesTls));
     return withAddress(told, this.#endpoint, this.#ownExpiry);
   }
+}
+
+function checkListener(onProgress: unknown): void {
+  if (onProgress !== undefined && typeof onProgress !== "function")
+    throw AtollError.invalid(
+      "onProgress",
+      `onProgress is ${given(onProgress)}: give a function, or leave it out`,
+    );
+}
+
+/** The error has the form of a deadline of gRPC, so that it is worded like one. */
+function silentFor(silenceMs: number): Error {
+  const details = `Deadline exceeded after ${(silenceMs / 1_000).toFixed(1)}s`;
+  return Object.assign(new Error(details), {
+    code: grpcStatus.DEADLINE_EXCEEDED,
+    details,
+    metadata: new Metadata(),
+  });
 }
 
 /** A node that answers says itself what it did. */

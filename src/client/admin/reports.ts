@@ -213,6 +213,13 @@ export interface ConflictSide {
   readonly data: Uint8Array | undefined;
 }
 
+/** How far a node is with a digest. All three are 0 while it still makes one for an earlier call. */
+export interface DigestProgress {
+  readonly partitionsDone: number;
+  readonly partitionsTotal: number;
+  readonly rowsRead: number;
+}
+
 /** Digests of live data: equal on two nodes with the same partitions means equal data. */
 export interface NodeDigest {
   readonly nodeId: string;

@@ -6,24 +6,28 @@ import type { RowKey } from "../../codec/index.js";
 import { hash64, rowDigest } from "../../codec/index.js";
 import { type PartitionReplica, rowBytes } from "../../replica/index.js";
 import { knob, StoreError } from "../../runtime/index.js";
-import type { DigestReport } from "../node-api.js";
+import type { DigestProgress, DigestReport } from "../node-api.js";
 
-const PAGE_ROWS = 1_000;
-/** What is read in one turn: live requests wait for that long. */
+/** One turn reads at most so many rows, and about so many bytes, because live requests wait for it. */
+const PAGE_ROWS = 128;
 const TURN_BYTES = 256 * 1024;
 
-type Done = (error: Error | undefined, report: DigestReport | undefined) => void;
+interface DigestHooks {
+  /** Calls back in a later turn. */
+  pause(next: () => void): void;
+  /** Called before the rows of each turn are read. If it returns false, the digest stops, and `done` is not called. */
+  advanced(progress: DigestProgress): boolean;
+  done(error: Error | undefined, report: DigestReport | undefined): void;
+}
 
 interface PartitionDigest {
   digest: bigint;
   rows: number;
 }
 
-/** @param pause calls back in a later turn */
 export function digestOf(
   replicas: readonly PartitionReplica[],
-  pause: (next: () => void) => void,
-  done: Done,
+  { advanced, done, pause }: DigestHooks,
 ): void {
   const partitions = new Map<number, string>();
   const queue = [...replicas].sort((a, b) => a.partition - b.partition);
@@ -35,7 +39,10 @@ export function digestOf(
       return done(undefined, { partitions, all: hex(hash64(text)), rows });
     }
     const digest: PartitionDigest = { digest: 0n, rows: 0 };
-    addRows({ replica, digest, pause }, undefined, (error) => {
+    const partitionsDone = replicas.length - queue.length - 1;
+    const goesOn = (): boolean =>
+      advanced({ partitionsDone, partitionsTotal: replicas.length, rowsRead: rows + digest.rows });
+    addRows({ replica, digest, pause, goesOn }, undefined, (error) => {
       if (error !== undefined) return done(error, undefined);
       // A partition that has left the node meanwhile was being emptied while it was read.
       if (replica.isHeld) {
@@ -51,7 +58,8 @@ export function digestOf(
 interface Reading {
   readonly replica: PartitionReplica;
   readonly digest: PartitionDigest;
-  readonly pause: (next: () => void) => void;
+  readonly pause: DigestHooks["pause"];
+  readonly goesOn: () => boolean;
 }
 
 /** Rows are combined with exclusive or: their order does not matter. */
@@ -75,7 +83,8 @@ function addPage(
   from: number,
   done: (error: Error | undefined) => void,
 ): void {
-  const { digest, pause, replica } = reading;
+  const { digest, goesOn, pause, replica } = reading;
+  if (!goesOn()) return;
   let at = from;
   try {
     for (let bytes = 0; at < rowKeys.length && bytes < TURN_BYTES; at++) {

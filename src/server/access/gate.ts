@@ -44,6 +44,7 @@ const ADMIN_RULES = {
   GetLag: "users",
   ListHints: "users",
   GetDigest: "administrators",
+  ReadDigest: "administrators",
   Repair: "administrators",
   RemoveMember: "administrators",
   Finalize: "administrators",

@@ -5,7 +5,7 @@ import { type admin, adminService } from "../../wire/index.js";
 import type { AuditLog } from "../access/audit-log.js";
 import type { HostedNode } from "../host/node-host.js";
 import type { Limits } from "../limits.js";
-import { isFailure, reportFailure } from "../requests/failure.js";
+import { isFailure } from "../requests/failure.js";
 import type { Identity } from "../requests/reply-header.js";
 import { streamCall } from "../requests/stream-call.js";
 import {
@@ -18,6 +18,7 @@ import { accessCalls } from "./access-calls.js";
 import { BackupTurns } from "./backup-turns.js";
 import { bucketCalls } from "./bucket-calls.js";
 import { listConflicts } from "./conflict-listing.js";
+import { getDigest, readDigest } from "./digest-calls.js";
 import { describeLayout, layoutRequestOf } from "./layout-calls.js";
 import type { MoveMeter } from "./move-meter.js";
 import { readPartition } from "./partition-reading.js";
@@ -57,6 +58,12 @@ export function adminServiceHandlers(parts: AdminServiceParts): UntypedServiceIm
     limits: parts.limits,
     turns: new BackupTurns(parts.calls),
     draining: parts.calls.draining,
+  };
+  const digesting = {
+    node,
+    nodeId: identity.nodeId,
+    draining: parts.calls.draining,
+    nowMs: () => performance.now(),
   };
   const unary = <Request, Reply extends object>(method: string, work: UnaryWork<Request, Reply>) =>
     unaryCall(method, parts.calls, parts.observe, work);
@@ -111,18 +118,12 @@ export function adminServiceHandlers(parts: AdminServiceParts): UntypedServiceIm
         });
       },
     ),
-    GetDigest: unary<admin.GetDigestRequest__Output, admin.GetDigestResponse>(
-      "GetDigest",
-      (request, _remainingMs, answer) => {
-        node.present.digest((error, report) => {
-          if (report === undefined) {
-            answer(reportFailure(error ?? "the digest is missing"));
-            return;
-          }
-          const partitions = request.isSummaryOnly ? {} : Object.fromEntries(report.partitions);
-          answer({ nodeId: identity.nodeId, partitions, all: report.all, rows: report.rows });
-        });
-      },
+    GetDigest: unary("GetDigest", getDigest(digesting)),
+    ReadDigest: streamCall<admin.ReadDigestRequest__Output, admin.ReadDigestResponse>(
+      "ReadDigest",
+      parts.calls,
+      parts.observe,
+      (stream) => readDigest(digesting, stream),
     ),
     ListHints: unary<admin.ListHintsRequest__Output, admin.ListHintsResponse>(
       "ListHints",

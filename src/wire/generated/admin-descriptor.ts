@@ -28,6 +28,11 @@ export const descriptor = `{
            "requestType": "GetDigestRequest",
            "responseType": "GetDigestResponse"
           },
+          "ReadDigest": {
+           "requestType": "ReadDigestRequest",
+           "responseType": "ReadDigestResponse",
+           "responseStream": true
+          },
           "ListHints": {
            "requestType": "ListHintsRequest",
            "responseType": "ListHintsResponse"
@@ -618,6 +623,34 @@ export const descriptor = `{
           },
           "rows": {
            "type": "uint64",
+           "id": 4
+          }
+         }
+        },
+        "ReadDigestRequest": {
+         "fields": {
+          "isSummaryOnly": {
+           "type": "bool",
+           "id": 1
+          }
+         }
+        },
+        "ReadDigestResponse": {
+         "fields": {
+          "partitionsDone": {
+           "type": "uint32",
+           "id": 1
+          },
+          "partitionsTotal": {
+           "type": "uint32",
+           "id": 2
+          },
+          "rowsRead": {
+           "type": "uint64",
+           "id": 3
+          },
+          "digest": {
+           "type": "GetDigestResponse",
            "id": 4
           }
          }

@@ -52,6 +52,8 @@ import type { PeerLag as _atoll_admin_v1_PeerLag, PeerLag__Output as _atoll_admi
 import type { PeerStatus as _atoll_admin_v1_PeerStatus, PeerStatus__Output as _atoll_admin_v1_PeerStatus__Output } from './atoll/admin/v1/PeerStatus.js';
 import type { PlannedFlow as _atoll_admin_v1_PlannedFlow, PlannedFlow__Output as _atoll_admin_v1_PlannedFlow__Output } from './atoll/admin/v1/PlannedFlow.js';
 import type { PlannedMember as _atoll_admin_v1_PlannedMember, PlannedMember__Output as _atoll_admin_v1_PlannedMember__Output } from './atoll/admin/v1/PlannedMember.js';
+import type { ReadDigestRequest as _atoll_admin_v1_ReadDigestRequest, ReadDigestRequest__Output as _atoll_admin_v1_ReadDigestRequest__Output } from './atoll/admin/v1/ReadDigestRequest.js';
+import type { ReadDigestResponse as _atoll_admin_v1_ReadDigestResponse, ReadDigestResponse__Output as _atoll_admin_v1_ReadDigestResponse__Output } from './atoll/admin/v1/ReadDigestResponse.js';
 import type { ReadPartitionRequest as _atoll_admin_v1_ReadPartitionRequest, ReadPartitionRequest__Output as _atoll_admin_v1_ReadPartitionRequest__Output } from './atoll/admin/v1/ReadPartitionRequest.js';
 import type { ReadPartitionResponse as _atoll_admin_v1_ReadPartitionResponse, ReadPartitionResponse__Output as _atoll_admin_v1_ReadPartitionResponse__Output } from './atoll/admin/v1/ReadPartitionResponse.js';
 import type { RegionDelay as _atoll_admin_v1_RegionDelay, RegionDelay__Output as _atoll_admin_v1_RegionDelay__Output } from './atoll/admin/v1/RegionDelay.js';
@@ -180,6 +182,8 @@ export interface ProtoGrpcType {
         PeerStatus: MessageTypeDefinition<_atoll_admin_v1_PeerStatus, _atoll_admin_v1_PeerStatus__Output>
         PlannedFlow: MessageTypeDefinition<_atoll_admin_v1_PlannedFlow, _atoll_admin_v1_PlannedFlow__Output>
         PlannedMember: MessageTypeDefinition<_atoll_admin_v1_PlannedMember, _atoll_admin_v1_PlannedMember__Output>
+        ReadDigestRequest: MessageTypeDefinition<_atoll_admin_v1_ReadDigestRequest, _atoll_admin_v1_ReadDigestRequest__Output>
+        ReadDigestResponse: MessageTypeDefinition<_atoll_admin_v1_ReadDigestResponse, _atoll_admin_v1_ReadDigestResponse__Output>
         ReadPartitionRequest: MessageTypeDefinition<_atoll_admin_v1_ReadPartitionRequest, _atoll_admin_v1_ReadPartitionRequest__Output>
         ReadPartitionResponse: MessageTypeDefinition<_atoll_admin_v1_ReadPartitionResponse, _atoll_admin_v1_ReadPartitionResponse__Output>
         RegionDelay: MessageTypeDefinition<_atoll_admin_v1_RegionDelay, _atoll_admin_v1_RegionDelay__Output>

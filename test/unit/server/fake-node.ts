@@ -301,9 +301,10 @@ export class FakeNode implements NodeApi {
     return [{ nodeId: "us-east-1", ...counts, ...rest }];
   }
 
-  digest(done: (error: Error | undefined, report: DigestReport | undefined) => void): void {
+  digest(done: (error: Error | undefined, report: DigestReport | undefined) => void): () => void {
     const partitions = new Map([[7, "00000000000000ff"]]);
     done(undefined, { partitions, all: "0123456789abcdef", rows: this.#rows.size });
+    return () => {};
   }
 
   changeLayout(_request: LayoutRequest, done: (outcome: LayoutOutcome) => void): void {

@@ -5,12 +5,16 @@ import { type admin, adminService } from "../../../../src/wire/index.js";
 import { balancer } from "../../balancer.js";
 
 /** @param statusOf another id than `nodeId` stands for a connection that has broken between two calls */
-async function node(nodeId: string, statusOf = nodeId): Promise<string> {
-  const server = new Server();
-  server.addService(adminService, {
+function node(nodeId: string, statusOf = nodeId): Promise<string> {
+  return serving({
     GetStatus: (_call, done) => done(null, { nodeId: statusOf }),
     GetDigest: (_call, done) => done(null, { nodeId, partitions: { 0: "a" }, all: "a" }),
-  } satisfies Pick<admin.AdminServiceHandlers, "GetStatus" | "GetDigest">);
+  });
+}
+
+async function serving(handlers: Partial<admin.AdminServiceHandlers>): Promise<string> {
+  const server = new Server();
+  server.addService(adminService, handlers as admin.AdminServiceHandlers);
   onTestFinished(() => server.forceShutdown());
   const port = await new Promise<number>((resolve, reject) =>
     server.bindAsync("127.0.0.1:0", ServerCredentials.createInsecure(), (error, bound) =>
@@ -36,4 +40,35 @@ it("does not take the status of one node for that of another", async () => {
   await expect(digest(changing, await node("eu-1"))).rejects.toThrow(
     `${changing} has led to eu-1, and then to eu-2`,
   );
+});
+
+it.each([
+  [[], false],
+  [["--timeout", "5000"], true],
+])("with the flags %j, a digest has a deadline: %s", async (flags, hasDeadline) => {
+  const address = await serving({
+    ReadDigest: (stream) =>
+      stream.emit("error", new Error(`deadline: ${Number.isFinite(Number(stream.getDeadline()))}`)),
+  });
+  const words = ["digest", "--endpoint", address, ...flags];
+  await expect(adminCommand().parseAsync(words, { from: "user" })).rejects.toThrow(
+    `deadline: ${hasDeadline}`,
+  );
+});
+
+it("ends the digests of the other nodes when one has failed", async () => {
+  const arrived = Promise.withResolvers<void>();
+  const cancelled = Promise.withResolvers<void>();
+  const slow = await serving({
+    ReadDigest: (stream) => {
+      stream.once("cancelled", cancelled.resolve);
+      arrived.resolve();
+    },
+  });
+  const failing = await serving({
+    ReadDigest: (stream) => void arrived.promise.then(() => stream.emit("error", new Error("no disk"))),
+  });
+  const words = ["digest", "--endpoint", `${slow},${failing}`, "--timeout", "600000"];
+  await expect(adminCommand().parseAsync(words, { from: "user" })).rejects.toThrow("no disk");
+  await cancelled.promise;
 });

@@ -1,12 +1,14 @@
+import { once } from "node:events";
 import {
   Server,
   ServerCredentials,
   type ServerUnaryCall,
+  type ServerWritableStream,
   type sendUnaryData,
   status,
   type UntypedServiceImplementation,
 } from "@grpc/grpc-js";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { type AdminClient, type Conflict, connectAdmin } from "../../../../src/client/index.js";
 import { type admin, adminService } from "../../../../src/wire/index.js";
 import { refusal } from "../fake-node.js";
@@ -226,5 +228,59 @@ describe("the failure of an admin call", () => {
     for (const change of changes) await expect(change(client)).rejects.toMatchObject(closed);
     await expect(client.status()).rejects.toMatchObject(closed);
     await expect(client.repair()).rejects.toMatchObject(closed);
+  });
+});
+
+describe("a digest", () => {
+  type Stream = ServerWritableStream<admin.ReadDigestRequest__Output, admin.ReadDigestResponse>;
+
+  /** Only the timers that are set from here on stand still, so the connection works. */
+  async function begun(options: { readonly timeoutMs?: number } = {}) {
+    const arrived = Promise.withResolvers<Stream>();
+    const client = await adminOf({ ReadDigest: arrived.resolve });
+    vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+    onTestFinished(() => void vi.useRealTimers());
+    let heard = (): void => {};
+    const digest = client.digest({ ...options, onProgress: () => heard() });
+    const stream = await arrived.promise;
+    const advance = (): Promise<void> =>
+      new Promise((resolve) => {
+        heard = resolve;
+        stream.write({ rowsRead: 1 });
+      });
+    return { advance, digest, stream };
+  }
+
+  it("takes as long as it needs while the node reports progress", async () => {
+    const { advance, digest, stream } = await begun();
+    expect(stream.getDeadline()).toBe(Number.POSITIVE_INFINITY);
+    for (let step = 0; step < 2; step++) {
+      vi.advanceTimersByTime(4_000);
+      await advance();
+    }
+    stream.write({ digest: { nodeId: "n1", all: "ab" } });
+    stream.end();
+    expect(await digest).toMatchObject({ nodeId: "n1", all: "ab" });
+  });
+
+  it("fails after a silence of five seconds, and cancels the call", async () => {
+    const { advance, digest, stream } = await begun();
+    await advance();
+    const cancelled = once(stream, "cancelled");
+    vi.advanceTimersByTime(5_000);
+    await expect(digest).rejects.toMatchObject({
+      code: "DEADLINE_EXCEEDED",
+      message: expect.stringMatching(/^no answer from 127\.0\.0\.1:\d+ within 5\.0 s$/),
+    });
+    await cancelled;
+  });
+
+  it("goes by its timeout alone if it has one", async () => {
+    const { digest, stream } = await begun({ timeoutMs: 60_000 });
+    expect(Number(stream.getDeadline()) - Date.now()).toBeLessThan(61_000);
+    vi.advanceTimersByTime(6_000);
+    stream.write({ digest: { nodeId: "n1", all: "ab" } });
+    stream.end();
+    expect(await digest).toMatchObject({ all: "ab" });
   });
 });

@@ -2,7 +2,7 @@
 import { describe, expect, it, vi } from "vitest";
 import { hash64, rowDigest } from "../../../../src/codec/index.js";
 import { DataType } from "../../../../src/crdt/index.js";
-import type { DigestReport } from "../../../../src/node/index.js";
+import type { DigestProgress, DigestReport } from "../../../../src/node/index.js";
 import { digestOf } from "../../../../src/node/reports/digest.js";
 import type { PartitionReplica } from "../../../../src/replica/index.js";
 import { StoreError } from "../../../../src/runtime/index.js";
@@ -27,13 +27,17 @@ function hex(value: bigint): string {
 }
 
 /** The list that is returned gets the answers, and `pauses` gets what waits for a later turn. */
-function begin(replicas: readonly PartitionReplica[], pauses: (() => void)[] = []): unknown[] {
+function begin(
+  replicas: readonly PartitionReplica[],
+  pauses: (() => void)[] = [],
+  advanced = (_progress: DigestProgress): boolean => true,
+): unknown[] {
   const told: unknown[] = [];
-  digestOf(
-    replicas,
-    (next) => pauses.push(next),
-    (error, report) => told.push(error?.message ?? report),
-  );
+  digestOf(replicas, {
+    pause: (next) => pauses.push(next),
+    advanced,
+    done: (error, report) => told.push(error?.message ?? report),
+  });
   return told;
 }
 
@@ -82,6 +86,27 @@ describe("a digest", () => {
     expect(disk.rowsRead).toBe(rows);
     expect(pauses.length).toBeGreaterThanOrEqual(pausesAtLeast);
     expect(pauses.length).toBeLessThan(rows / 2);
+  });
+
+  it("tells of its progress in each turn, and reads few rows in one", () => {
+    const disk = new ListedRows();
+    const steps: DigestProgress[] = [];
+    const replicas = [disk.replica(keysOf("b", 1_000)), disk.replica(keysOf("b", 1_000))];
+    begin(replicas, [], (progress) => steps.push(progress) > 0);
+    disk.settle();
+    expect(steps[0]).toEqual({ partitionsDone: 0, partitionsTotal: 2, rowsRead: 0 });
+    expect(steps).toContainEqual({ partitionsDone: 1, partitionsTotal: 2, rowsRead: 1_000 });
+    const ends = [...steps.slice(1).map(({ rowsRead }) => rowsRead), disk.rowsRead];
+    expect(Math.max(...steps.map(({ rowsRead }, at) => (ends[at] ?? 0) - rowsRead))).toBeLessThan(200);
+  });
+
+  it("stops without an answer once it is not wanted any more", () => {
+    const disk = new ListedRows();
+    const replicas = [disk.replica(keysOf("b", 1_000)), disk.replica(keysOf("b", 1_000))];
+    const told = begin(replicas, [], ({ rowsRead }) => rowsRead < 300);
+    disk.settle();
+    expect(told).toEqual([]);
+    expect(disk.rowsRead).toBeLessThan(500);
   });
 
   it.each([

@@ -34,6 +34,8 @@ import type { ListHintsRequest as _atoll_admin_v1_ListHintsRequest, ListHintsReq
 import type { ListHintsResponse as _atoll_admin_v1_ListHintsResponse, ListHintsResponse__Output as _atoll_admin_v1_ListHintsResponse__Output } from '../../../atoll/admin/v1/ListHintsResponse.js';
 import type { ListUsersRequest as _atoll_admin_v1_ListUsersRequest, ListUsersRequest__Output as _atoll_admin_v1_ListUsersRequest__Output } from '../../../atoll/admin/v1/ListUsersRequest.js';
 import type { ListUsersResponse as _atoll_admin_v1_ListUsersResponse, ListUsersResponse__Output as _atoll_admin_v1_ListUsersResponse__Output } from '../../../atoll/admin/v1/ListUsersResponse.js';
+import type { ReadDigestRequest as _atoll_admin_v1_ReadDigestRequest, ReadDigestRequest__Output as _atoll_admin_v1_ReadDigestRequest__Output } from '../../../atoll/admin/v1/ReadDigestRequest.js';
+import type { ReadDigestResponse as _atoll_admin_v1_ReadDigestResponse, ReadDigestResponse__Output as _atoll_admin_v1_ReadDigestResponse__Output } from '../../../atoll/admin/v1/ReadDigestResponse.js';
 import type { ReadPartitionRequest as _atoll_admin_v1_ReadPartitionRequest, ReadPartitionRequest__Output as _atoll_admin_v1_ReadPartitionRequest__Output } from '../../../atoll/admin/v1/ReadPartitionRequest.js';
 import type { ReadPartitionResponse as _atoll_admin_v1_ReadPartitionResponse, ReadPartitionResponse__Output as _atoll_admin_v1_ReadPartitionResponse__Output } from '../../../atoll/admin/v1/ReadPartitionResponse.js';
 import type { RemoveMemberRequest as _atoll_admin_v1_RemoveMemberRequest, RemoveMemberRequest__Output as _atoll_admin_v1_RemoveMemberRequest__Output } from '../../../atoll/admin/v1/RemoveMemberRequest.js';
@@ -282,6 +284,17 @@ export interface AdminServiceClient extends grpc.Client {
   listUsers(argument: _atoll_admin_v1_ListUsersRequest, callback: grpc.requestCallback<_atoll_admin_v1_ListUsersResponse__Output>): grpc.ClientUnaryCall;
   
   /**
+   * The same with progress, because a large node takes minutes to read all its rows.
+   */
+  ReadDigest(argument: _atoll_admin_v1_ReadDigestRequest, metadata: grpc.Metadata, options?: grpc.CallOptions): grpc.ClientReadableStream<_atoll_admin_v1_ReadDigestResponse__Output>;
+  ReadDigest(argument: _atoll_admin_v1_ReadDigestRequest, options?: grpc.CallOptions): grpc.ClientReadableStream<_atoll_admin_v1_ReadDigestResponse__Output>;
+  /**
+   * The same with progress, because a large node takes minutes to read all its rows.
+   */
+  readDigest(argument: _atoll_admin_v1_ReadDigestRequest, metadata: grpc.Metadata, options?: grpc.CallOptions): grpc.ClientReadableStream<_atoll_admin_v1_ReadDigestResponse__Output>;
+  readDigest(argument: _atoll_admin_v1_ReadDigestRequest, options?: grpc.CallOptions): grpc.ClientReadableStream<_atoll_admin_v1_ReadDigestResponse__Output>;
+  
+  /**
    * Reads one partition as it is at one moment, for a backup. Only a node that holds the partition answers.
    */
   ReadPartition(argument: _atoll_admin_v1_ReadPartitionRequest, metadata: grpc.Metadata, options?: grpc.CallOptions): grpc.ClientReadableStream<_atoll_admin_v1_ReadPartitionResponse__Output>;
@@ -447,6 +460,11 @@ export interface AdminServiceHandlers extends grpc.UntypedServiceImplementation 
   ListUsers: grpc.handleUnaryCall<_atoll_admin_v1_ListUsersRequest__Output, _atoll_admin_v1_ListUsersResponse>;
   
   /**
+   * The same with progress, because a large node takes minutes to read all its rows.
+   */
+  ReadDigest: grpc.handleServerStreamingCall<_atoll_admin_v1_ReadDigestRequest__Output, _atoll_admin_v1_ReadDigestResponse>;
+  
+  /**
    * Reads one partition as it is at one moment, for a backup. Only a node that holds the partition answers.
    */
   ReadPartition: grpc.handleServerStreamingCall<_atoll_admin_v1_ReadPartitionRequest__Output, _atoll_admin_v1_ReadPartitionResponse>;
@@ -494,6 +512,7 @@ export interface AdminServiceDefinition extends grpc.ServiceDefinition {
   ListConflicts: MethodDefinition<_atoll_admin_v1_ListConflictsRequest, _atoll_admin_v1_ListConflictsResponse, _atoll_admin_v1_ListConflictsRequest__Output, _atoll_admin_v1_ListConflictsResponse__Output>
   ListHints: MethodDefinition<_atoll_admin_v1_ListHintsRequest, _atoll_admin_v1_ListHintsResponse, _atoll_admin_v1_ListHintsRequest__Output, _atoll_admin_v1_ListHintsResponse__Output>
   ListUsers: MethodDefinition<_atoll_admin_v1_ListUsersRequest, _atoll_admin_v1_ListUsersResponse, _atoll_admin_v1_ListUsersRequest__Output, _atoll_admin_v1_ListUsersResponse__Output>
+  ReadDigest: MethodDefinition<_atoll_admin_v1_ReadDigestRequest, _atoll_admin_v1_ReadDigestResponse, _atoll_admin_v1_ReadDigestRequest__Output, _atoll_admin_v1_ReadDigestResponse__Output>
   ReadPartition: MethodDefinition<_atoll_admin_v1_ReadPartitionRequest, _atoll_admin_v1_ReadPartitionResponse, _atoll_admin_v1_ReadPartitionRequest__Output, _atoll_admin_v1_ReadPartitionResponse__Output>
   RemoveMember: MethodDefinition<_atoll_admin_v1_RemoveMemberRequest, _atoll_admin_v1_RemoveMemberResponse, _atoll_admin_v1_RemoveMemberRequest__Output, _atoll_admin_v1_RemoveMemberResponse__Output>
   RemoveToken: MethodDefinition<_atoll_admin_v1_RemoveTokenRequest, _atoll_admin_v1_RemoveTokenResponse, _atoll_admin_v1_RemoveTokenRequest__Output, _atoll_admin_v1_RemoveTokenResponse__Output>
