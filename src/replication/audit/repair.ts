@@ -50,6 +50,7 @@ export class Repair {
   readonly #total: number;
   #done = 0;
   #isOver = false;
+  #giveUpReading: (() => void) | undefined;
 
   constructor(
     environment: Environment,
@@ -81,6 +82,7 @@ export class Repair {
   /** The caller does not wait for the repair any more. */
   cancel(): void {
     this.#isOver = true;
+    this.#giveUpReading?.();
   }
 
   /** The node ends. */
@@ -93,7 +95,7 @@ export class Repair {
   #read(held: number): void {
     let left = held;
     if (left === 0) return this.#environment.timers.endOfTurn(() => this.#compareFrom(0));
-    this.#scrubber.scrubAll(() => {
+    this.#giveUpReading = this.#scrubber.scrubAll(() => {
       left--;
       this.#done++;
       this.#report();

@@ -11,12 +11,21 @@ const PAUSE_MS = 20;
 /** Pause while an operator waits for the scrub, or while it chases a writer of new keys. */
 const PAUSE_HURRIED_MS = 1;
 
+/** A scrub of all partitions, for which an operator waits. */
+interface FullScrub {
+  /** These are not scrubbed yet. */
+  readonly partitions: Set<number>;
+  /** These are due for no other reason. */
+  readonly added: Set<number>;
+  readonly scrubbed: () => void;
+}
+
 export class Scrubber {
   readonly #environment: Environment;
   readonly #intervalMs: number;
   /** Partitions to scrub before any that is only in turn, in order. */
   readonly #due = new Set<number>();
-  #waiting: { readonly partitions: Set<number>; readonly scrubbed: () => void } | undefined;
+  #waiting: FullScrub | undefined;
   #running: number | undefined;
   #ticks: Timer | undefined;
 
@@ -46,18 +55,26 @@ export class Scrubber {
   /** Scrubs the partition as soon as possible. */
   request(partition: number): void {
     this.#due.add(partition);
+    this.#waiting?.added.delete(partition);
     this.#next();
   }
 
   /**
    * Scrubs all partitions at full speed, and calls `scrubbed` for each, also for one that leaves this node meanwhile. A
    * second call replaces the first.
+   * @returns the function that gives this up. The partition that is being read is then finished at the usual pace
    */
-  scrubAll(scrubbed: () => void): void {
+  scrubAll(scrubbed: () => void): () => void {
     const partitions = new Set(this.#held());
-    this.#waiting = { partitions, scrubbed };
+    const waiting = { partitions, added: partitions.difference(this.#due), scrubbed };
+    this.#waiting = waiting;
     for (const partition of partitions) this.#due.add(partition);
     this.#next();
+    return () => {
+      if (this.#waiting !== waiting) return;
+      this.#waiting = undefined;
+      for (const partition of waiting.added) this.#due.delete(partition);
+    };
   }
 
   #held(): readonly number[] {

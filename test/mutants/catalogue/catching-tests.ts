@@ -670,4 +670,10 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "touched-rows-cut-without-the-page": { file: "test/unit/replica/range-view.test.ts" },
   "oldest-actor-dropped-silently": { file: "test/unit/replica/forgotten-actors.test.ts" },
   "unknown-counters-not-taken-over": { file: "test/unit/replica/forgotten-actors.test.ts" },
+  "cancelled-repair-reads-on": { file: "test/unit/replication/audit/scrubber.test.ts" },
+  "cancelled-repair-drops-requests": { file: "test/unit/replication/audit/scrubber.test.ts" },
+  "digest-for-nobody": { file: "test/unit/node/reports/digest.test.ts" },
+  "digest-has-five-seconds": { file: "test/unit/client/admin/admin.test.ts" },
+  "values-read-in-each-partition": { file: "test/unit/node/reports/bucket-contents.test.ts" },
+  "large-set-is-typical": { file: "test/unit/node/reports/bucket-contents.test.ts" },
 };

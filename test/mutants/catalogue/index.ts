@@ -14,6 +14,7 @@ import { MOVING } from "./moving.js";
 import { PREFETCHING } from "./prefetching.js";
 import { READING } from "./reading.js";
 import { REMOVING } from "./removing.js";
+import { REPORTING } from "./reporting.js";
 import { RUNNING } from "./running.js";
 import { SENDING } from "./sending.js";
 import { STANDING_IN } from "./standing-in.js";
@@ -40,4 +41,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...PREFETCHING,
   ...CALLING,
   ...GUARDING,
+  ...REPORTING,
 ];

@@ -89,6 +89,7 @@ describe("a repair", () => {
       scrubAll: (scrubbed) => {
         counters.add("rows_healed", 2);
         for (const afterMs of [100, 200, 300]) timers.after(afterMs, scrubbed);
+        return () => undefined;
       },
     };
     counters.add("rows_repaired", 100);

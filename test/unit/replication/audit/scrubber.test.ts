@@ -3,7 +3,7 @@ import { encodeRowKey } from "../../../../src/codec/index.js";
 import { DataType } from "../../../../src/crdt/index.js";
 import { Scrubber } from "../../../../src/replication/audit/scrubber.js";
 import { withKnobs } from "../../../../src/runtime/index.js";
-import { putOf } from "../../../../src/simulator/index.js";
+import { putOf, SimulatedCluster } from "../../../../src/simulator/index.js";
 import { Lab } from "../lab.js";
 import { alike, keysUpTo, rowOf, ScriptedNode, shownRow } from "../scripted-node.js";
 
@@ -23,6 +23,18 @@ it("where one row is damaged, all others of its partition are looked at right aw
   replicator.rowDamaged(0, found, true);
   lab.runFor(1_000);
   expect(environment.counters.get("rows_damaged")).toBe(others.length);
+});
+
+it("a full repair that is cancelled reads no further partition", () => {
+  const cluster = SimulatedCluster.ready({ partitions: 16 });
+  const { api } = cluster.node("eu-1");
+  cluster.runFor(1_000);
+  const scrubbed = (): number => api.counters().partitions_scrubbed ?? 0;
+  const before = scrubbed();
+  api.repair(true, () => undefined)();
+  cluster.runFor(1_000);
+  expect(scrubbed() - before).toBe(1);
+  cluster.stopAll();
 });
 
 it("a full repair ends at a node that holds no partition", () => {
@@ -120,6 +132,32 @@ describe("the scrubber", () => {
     ]);
     node.runFor(1_000);
     expect([scrubbed, begun]).toEqual([3, [0, 0, 2]]);
+  });
+
+  it.each(["before", "after"])(
+    "reads a partition that was requested %s a repair that is given up",
+    (when) => {
+      const { begun, node, scrubber } = scrubbing();
+      let scrubbed = 0;
+      scrubber.request(0);
+      if (when === "before") scrubber.request(2);
+      const giveUp = scrubber.scrubAll(() => scrubbed++);
+      if (when === "after") scrubber.request(2);
+      giveUp();
+      node.runFor(1_000);
+      expect([scrubbed, begun]).toEqual([0, [0, 2]]);
+    },
+  );
+
+  it("goes on for a later repair when an earlier one is given up once more", () => {
+    const { node, scrubber } = scrubbing();
+    let scrubbed = 0;
+    const giveUp = scrubber.scrubAll(() => undefined);
+    giveUp();
+    scrubber.scrubAll(() => scrubbed++);
+    giveUp();
+    node.runFor(1_000);
+    expect(scrubbed).toBe(3);
   });
 
   it("hurries while an operator waits, and no longer", () => {
