@@ -244,8 +244,9 @@ describe("a digest", () => {
     const digest = client.digest({ ...options, onProgress: () => heard() });
     const stream = await arrived.promise;
     const advance = (): Promise<void> =>
-      new Promise((resolve) => {
+      new Promise((resolve, reject) => {
         heard = resolve;
+        digest.catch(reject);
         stream.write({ rowsRead: 1 });
       });
     return { advance, digest, stream };
