@@ -46,6 +46,9 @@ export class Expirations {
   /** The bounds from before the searches that are under way. They hold until these have ended. */
   readonly #searches = new Set<{ readonly knownMs: number }>();
 
+  /** How many rows without an entry have got one since the node started. */
+  rowsIndexed = 0;
+
   constructor(partition: number, commit: GroupCommit) {
     this.#partition = partition;
     this.#commit = commit;
@@ -86,6 +89,7 @@ export class Expirations {
     if (beforeMs === afterMs) return;
     if (beforeMs > 0) this.#commit.write(expirationKey(this.#partition, beforeMs, rowKey), undefined);
     if (afterMs === 0) return;
+    if (beforeMs === 0) this.rowsIndexed++;
     this.#commit.write(expirationKey(this.#partition, afterMs, rowKey), EMPTY);
     this.#nextMs = Math.min(this.#nextMs, afterMs);
     if (this.#passed !== undefined && afterMs < this.passedMs)

@@ -270,7 +270,7 @@ export class Replicator {
     };
     this.watches = new Watches(environment, this.sessions, sources, fetch, settings);
     this.partitionReads = new PartitionReads(environment, fetch, doubtsLayout);
-    this.reclaimer = new ExpiryReclaimer(environment, deltaSender, this.#statements);
+    this.reclaimer = new ExpiryReclaimer(environment, deltaSender, this.#statements, this.peerClocks);
     this.downPeers = new DownPeers(environment, this.peerClocks, this.#statements, settings);
     this.#formerCopies = new FormerCopies(environment, {
       downPeers: this.downPeers,

@@ -12,17 +12,16 @@ import { type RowKey, readTypeOfRow } from "../../codec/index.js";
 import { DataType } from "../../crdt/index.js";
 import { isUnfilled, type PartitionReplica, rowBytes } from "../../replica/index.js";
 import { knob, type Timer } from "../../runtime/index.js";
+import type { PeerClocks } from "../deltas/acks.js";
 import type { DeltaSender } from "../deltas/sender.js";
 import type { Environment } from "../environment.js";
 import { CaughtUp } from "./caught-up.js";
 import { ReclaimBacklog } from "./reclaim-backlog.js";
+import { ReclaimPace } from "./reclaim-pace.js";
 import type { Statements } from "./statements.js";
 import { SurveyedWrites } from "./surveyed-writes.js";
 
 const TURN_MS = 100;
-/** How many rows a turn removes at first. It is twice as many in each turn after one that left some, up to the highest number. */
-const TURN_ROWS = 100;
-const TURN_ROWS_MAX = 800;
 /** A turn ends after so much, because the batch keeps what the rows were until it is durable. */
 const TURN_BYTES = 4 * 1024 * 1024;
 const NEXT_IN_LINE_MS = 30_000;
@@ -38,6 +37,7 @@ export class ExpiryReclaimer {
   readonly #deltaSender: DeltaSender;
   readonly #caughtUp: CaughtUp;
   readonly #surveyed: SurveyedWrites;
+  readonly #pace: ReclaimPace;
   /** The expired rows on this node that wait to be removed by any replica. */
   readonly backlog: ReclaimBacklog;
   #timer: Timer | undefined;
@@ -46,17 +46,22 @@ export class ExpiryReclaimer {
   #turns = 0;
   /** The turn in which it looks again whether any row expires. */
   #looksAgainAt = 0;
-  #turnRows = TURN_ROWS;
   /** Of the present turn. */
   #bytesLeft = 0;
   /** On the wall clock, because the monotonic one stands still with a suspended machine. */
   #turnAtMs = Number.POSITIVE_INFINITY;
   #restingTurns = 0;
 
-  constructor(environment: Environment, deltaSender: DeltaSender, statements: Pick<Statements, "get">) {
+  constructor(
+    environment: Environment,
+    deltaSender: DeltaSender,
+    statements: Pick<Statements, "get">,
+    peerClocks: Pick<PeerClocks, "get">,
+  ) {
     this.#environment = environment;
     this.#caughtUp = new CaughtUp(environment, statements);
     this.#surveyed = new SurveyedWrites(environment);
+    this.#pace = new ReclaimPace(environment, peerClocks);
     this.#deltaSender = deltaSender;
     this.backlog = new ReclaimBacklog(environment, (replica) => this.#waitsFor(replica));
   }
@@ -108,7 +113,8 @@ export class ExpiryReclaimer {
     const queue = [...due.slice(turn % due.length), ...due.slice(0, turn % due.length)];
     this.#isBusy = true;
     this.#bytesLeft = TURN_BYTES;
-    this.#next(queue, knob("reclaimed-rows", this.#turnRows));
+    const rowsIndexed = this.#held().reduce((sum, { rows }) => sum + rows.expirations.rowsIndexed, 0);
+    this.#next(queue, knob("reclaimed-rows", this.#pace.beginTurn(rowsIndexed)));
   }
 
   #restsAfterPause(): boolean {
@@ -185,7 +191,7 @@ export class ExpiryReclaimer {
   #next(queue: PartitionReplica[], left: number): void {
     const replica = queue.shift();
     if (replica === undefined || left === 0) {
-      this.#turnRows = left === 0 ? Math.min(2 * this.#turnRows, TURN_ROWS_MAX) : TURN_ROWS;
+      this.#pace.endTurn(left === 0);
       this.#isBusy = false;
       return;
     }
@@ -219,6 +225,7 @@ export class ExpiryReclaimer {
     const delta = replica.reclaim(actor, rowKey, expiresAtMs, nowMs);
     if (delta === undefined) return;
     counters.add("rows_reclaimed");
+    this.#pace.removed(delta);
     this.#deltaSender.sendWithBatch(delta);
   }
 }

@@ -676,4 +676,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "digest-has-five-seconds": { file: "test/unit/client/admin/admin.test.ts" },
   "values-read-in-each-partition": { file: "test/unit/node/reports/bucket-contents.test.ts" },
   "large-set-is-typical": { file: "test/unit/node/reports/bucket-contents.test.ts" },
+  "removals-outrun-the-peers": { file: "test/unit/replication/stability/expiry-reclaimer.test.ts" },
+  "removals-hold-up-clients": { file: "test/unit/replication/stability/reclaim-pace.test.ts" },
+  "removals-fall-behind-for-ever": { file: "test/unit/replication/stability/expiry-reclaimer.test.ts" },
 };

@@ -309,4 +309,36 @@ export const EXPIRING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "removals-outrun-the-peers",
+    rule: "expiry",
+    why: "the peers apply removals as fast as this node makes them",
+    edits: [
+      {
+        file: "src/replication/stability/reclaim-pace.ts",
+        find: "peers.length === 0 ||",
+        replace: "peers.length >= 0 ||",
+      },
+    ],
+  },
+  {
+    name: "removals-hold-up-clients",
+    rule: "expiry",
+    why: "a node whose peers keep up has time to spare",
+    edits: [
+      {
+        file: "src/replication/stability/reclaim-pace.ts",
+        find: "this.#tookMs > BRIEF_MS",
+        replace: "this.#tookMs < -BRIEF_MS",
+      },
+    ],
+  },
+  {
+    name: "removals-fall-behind-for-ever",
+    rule: "expiry",
+    why: "expired rows can always wait for a quiet hour",
+    edits: [
+      { file: "src/replica/expirations.ts", find: "if (beforeMs === 0) this.rowsIndexed++;", replace: "" },
+    ],
+  },
 ];

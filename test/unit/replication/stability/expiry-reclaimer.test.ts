@@ -25,7 +25,11 @@ function reclaimerOf(self: number, partitions = 1) {
   };
   for (let partition = 0; partition < partitions; partition++)
     for (const peer of [1, 2, 3]) tell(peer, 0, partition);
-  const reclaimer = new ExpiryReclaimer(environment, new DeltaSender(environment), statements);
+  /** The peers acknowledge everything at once, unless the test says otherwise. */
+  const peers = { areBehind: false };
+  const reclaimer = new ExpiryReclaimer(environment, new DeltaSender(environment), statements, {
+    get: (partition) => (peers.areBehind ? VersionVector.from([]) : member.replica(partition).clock),
+  });
   let keys = 0;
   /** Writes rows that expire after some time. */
   const expiring = (inMs: number, rows = 1, partition = 0, bytes = 1): void => {
@@ -41,7 +45,7 @@ function reclaimerOf(self: number, partitions = 1) {
     return removed() - before;
   };
   reclaimer.start();
-  return { expiring, member, nextTurn, reclaimer, removed, statements, tell };
+  return { expiring, member, nextTurn, peers, reclaimer, removed, statements, tell };
 }
 
 describe("an expired row", () => {
@@ -293,6 +297,16 @@ describe("the removal of expired rows", () => {
     expect(removed()).toBe(350);
     expiring(500, first + 1);
     expect(nextTurn()).toBe(first);
+  });
+
+  it("gets no faster while its peers have not acknowledged its removals, unless new rows outrun it", () => {
+    const { expiring, nextTurn, peers } = reclaimerOf(1);
+    peers.areBehind = true;
+    expiring(500, 600);
+    const first = nextTurn();
+    expect([nextTurn(), nextTurn()]).toEqual([first, first]);
+    expiring(60_000, 4 * first);
+    expect(nextTurn()).toBe(2 * first);
   });
 
   it("takes few rows in a turn if they are large", () => {
