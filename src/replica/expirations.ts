@@ -46,8 +46,8 @@ export class Expirations {
   /** The bounds from before the searches that are under way. They hold until these have ended. */
   readonly #searches = new Set<{ readonly knownMs: number }>();
 
-  /** How many rows without an entry have got one since the node started. */
-  rowsIndexed = 0;
+  /** How many rows without an entry have got one since the reclaimer last set this to 0. */
+  newRows = 0;
 
   constructor(partition: number, commit: GroupCommit) {
     this.#partition = partition;
@@ -89,7 +89,7 @@ export class Expirations {
     if (beforeMs === afterMs) return;
     if (beforeMs > 0) this.#commit.write(expirationKey(this.#partition, beforeMs, rowKey), undefined);
     if (afterMs === 0) return;
-    if (beforeMs === 0) this.rowsIndexed++;
+    if (beforeMs === 0) this.newRows++;
     this.#commit.write(expirationKey(this.#partition, afterMs, rowKey), EMPTY);
     this.#nextMs = Math.min(this.#nextMs, afterMs);
     if (this.#passed !== undefined && afterMs < this.passedMs)

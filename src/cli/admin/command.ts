@@ -131,6 +131,7 @@ rowsWaiting if some are still damaged.`;
 const DIGEST_HELP = `
 A node reads all its rows for this, which takes minutes if it has many millions. Without --timeout, the command waits for as long as
 the nodes report progress, and gives up on one that is silent for 5 seconds. With --timeout, that is the limit for the whole digest.
+A node of an earlier version reports no progress, so give a large one a --timeout.
 With several endpoints, the nodes are compared by the partitions that they share. A node that is named twice counts once.
 Exits with 1 when they differ, or when nothing can be compared.
 With --json: {partitions: {id: hash}, all}; with several endpoints {equal, nodes: [{endpoint, nodeId, all}], differing,

@@ -2,13 +2,11 @@
  * The operator's client: it asks one named node for its status, lag, hints and digest, and starts repairs. It never
  * fails over, because the answer is about that node.
  */
-import {
-  type ClientReadableStream,
-  type ClientUnaryCall,
-  type CallOptions as GrpcCallOptions,
-  status as grpcStatus,
-  Metadata,
-  type requestCallback,
+import type {
+  ClientReadableStream,
+  ClientUnaryCall,
+  CallOptions as GrpcCallOptions,
+  requestCallback,
 } from "@grpc/grpc-js";
 import { AdminServiceClient, type admin, type kv, kvService } from "../../wire/index.js";
 import { channelOptions, channelSecurity, closeStub } from "../channels/channel.js";
@@ -40,6 +38,7 @@ import {
   type RepairProgress,
   STATES,
 } from "./reports.js";
+import { StreamSilence } from "./stream-silence.js";
 
 /** Which conflicts to list, and what each of the calls for that may set. */
 export interface AdminConflictOptions extends AdminCallOptions, ConflictSelection {}
@@ -364,21 +363,20 @@ export class AdminClient implements AsyncDisposable {
       timeoutMs === undefined ? {} : { deadline: new Date(Date.now() + checkTimeoutMs(timeoutMs)) },
     );
     const unheed = signal === undefined ? undefined : onAbort(signal, () => call.cancel());
-    const silence =
-      silenceMs === undefined ? undefined : setTimeout(() => call.destroy(silentFor(silenceMs)), silenceMs);
+    const silence = silenceMs === undefined ? undefined : new StreamSilence(call, silenceMs);
     try {
       let last: Step | undefined;
       for await (const step of call) {
         last = step;
         onStep(step);
-        silence?.refresh();
+        silence?.heard();
       }
       if (last === undefined) throw new Error("the node answered with no message");
       return last;
     } catch (thrown) {
       throw signal?.aborted ? AtollError.cancelled(signal.reason) : await this.#told(thrown);
     } finally {
-      clearTimeout(silence);
+      silence?.close();
       unheed?.();
       // After a silence, or if `onStep` has thrown, the node would go on with its work.
       call.cancel();
@@ -398,16 +396,6 @@ function checkListener(onProgress: unknown): void {
       "onProgress",
       `onProgress is ${given(onProgress)}: give a function, or leave it out`,
     );
-}
-
-/** The error has the form of a deadline of gRPC, so that it is worded like one. */
-function silentFor(silenceMs: number): Error {
-  const details = `Deadline exceeded after ${(silenceMs / 1_000).toFixed(1)}s`;
-  return Object.assign(new Error(details), {
-    code: grpcStatus.DEADLINE_EXCEEDED,
-    details,
-    metadata: new Metadata(),
-  });
 }
 
 /** A node that answers says itself what it did. */

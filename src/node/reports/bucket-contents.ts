@@ -190,12 +190,13 @@ function countRows(
   countFrom(bucket.range.from, 0);
 }
 
-/** Reads the values of the first rows. If the store cannot read one, `failed` hears of it, and the node ends for the exception. */
+/** Reads the values of some rows, evenly spread. If the store cannot read one, `failed` hears of it, and the node ends for the exception. */
 function readSome(replica: PartitionReplica, rowKeys: readonly RowKey[], bucket: Found, failed: Done): void {
   if (bucket.readRows >= bucket.readRowsMax) return;
   const before = bucket.readBytes;
+  const step = Math.ceil(rowKeys.length / TURN_ROWS);
   try {
-    for (const rowKey of rowKeys.slice(0, TURN_ROWS)) {
+    for (const rowKey of rowKeys.filter((_, at) => at % step === 0)) {
       if (bucket.readBytes - before >= TURN_BYTES) return;
       bucket.readRows++;
       for (const { payload } of replica.rows.readDurable(rowKey).live)

@@ -113,8 +113,9 @@ export class ExpiryReclaimer {
     const queue = [...due.slice(turn % due.length), ...due.slice(0, turn % due.length)];
     this.#isBusy = true;
     this.#bytesLeft = TURN_BYTES;
-    const rowsIndexed = this.#held().reduce((sum, { rows }) => sum + rows.expirations.rowsIndexed, 0);
-    this.#next(queue, knob("reclaimed-rows", this.#pace.beginTurn(rowsIndexed)));
+    const newRows = due.reduce((sum, { rows }) => sum + rows.expirations.newRows, 0);
+    for (const { rows } of this.#held()) rows.expirations.newRows = 0;
+    this.#next(queue, knob("reclaimed-rows", this.#pace.beginTurn(newRows)));
   }
 
   #restsAfterPause(): boolean {

@@ -17,8 +17,8 @@ const ROWS_MOST = 800;
  * removals of its peers, and the tombstones.
  */
 const BRIEF_MS = 10;
-/** The replicas of a partition share its removals. A node that has peers answers for this part of the rows that come to it. */
-const SHARE = 1 / 2;
+/** So many rows are removed for each new one, so that a backlog shrinks under any load. */
+const REMOVALS_A_NEW_ROW = 1.25;
 /** A burst of new rows keeps the pace up for ten turns at most. */
 const OWED_ROWS_MAX = 10 * ROWS_MOST;
 
@@ -33,8 +33,7 @@ export class ReclaimPace {
   #areRowsLeft = false;
   #begunAtMs = 0;
   #tookMs = 0;
-  #rowsIndexed = 0;
-  /** So many more rows of this node's share have come than it has removed. */
+  /** So many removals are lacking to keep up with new rows. */
   #owedRows = 0;
 
   constructor(environment: PaceEnvironment, peerClocks: Pick<PeerClocks, "get">) {
@@ -44,11 +43,10 @@ export class ReclaimPace {
 
   /**
    * Returns how many rows the turn may remove.
-   * @param rowsIndexed how many rows have got an end on this node so far
+   * @param newRows how many rows have got an end since the last turn, in the partitions of this one
    */
-  beginTurn(rowsIndexed: number): number {
-    const owedRows = this.#owedRows + SHARE * (rowsIndexed - this.#rowsIndexed) - this.#rows;
-    this.#rowsIndexed = rowsIndexed;
+  beginTurn(newRows: number): number {
+    const owedRows = this.#owedRows + REMOVALS_A_NEW_ROW * newRows - this.#rows;
     this.#owedRows = this.#areRowsLeft ? Math.max(0, Math.min(OWED_ROWS_MAX, owedRows)) : 0;
     if (!this.#areRowsLeft) this.#rows = ROWS_LEAST;
     else if (this.#owedRows > 0 || this.#wasEasy()) this.#rows = Math.min(ROWS_MOST, 2 * this.#rows);

@@ -1,6 +1,6 @@
 /**
- * The methods of AdminService that make a digest. It reads all rows of the node, so it ends early if the client has left, if its deadline has passed,
- * or if the node shuts down.
+ * The methods of AdminService that make a digest. It reads all rows of the node, so it ends early if the deadline of the call has passed or the node
+ * shuts down. ReadDigest also ends when its client leaves.
  */
 import type { ServerWritableStream } from "@grpc/grpc-js";
 import type { DigestProgress } from "../../node/index.js";

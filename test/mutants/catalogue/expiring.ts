@@ -337,8 +337,6 @@ export const EXPIRING: readonly Mutant[] = [
     name: "removals-fall-behind-for-ever",
     rule: "expiry",
     why: "expired rows can always wait for a quiet hour",
-    edits: [
-      { file: "src/replica/expirations.ts", find: "if (beforeMs === 0) this.rowsIndexed++;", replace: "" },
-    ],
+    edits: [{ file: "src/replica/expirations.ts", find: "if (beforeMs === 0) this.newRows++;", replace: "" }],
   },
 ];

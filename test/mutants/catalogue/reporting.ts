@@ -36,7 +36,7 @@ export const REPORTING: readonly Mutant[] = [
     name: "digest-has-five-seconds",
     rule: "reports",
     why: "a digest takes no longer than any other call",
-    edits: [{ file: "src/client/admin/admin.ts", find: "        silence?.refresh();\n", replace: "" }],
+    edits: [{ file: "src/client/admin/admin.ts", find: "        silence?.heard();\n", replace: "" }],
   },
   {
     name: "values-read-in-each-partition",

@@ -1,5 +1,5 @@
 /** Which buckets a node tells of, and how it counts or estimates what is in them. */
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { DataType } from "../../../../src/crdt/index.js";
 import { type BucketContents, bucketContents } from "../../../../src/node/reports/bucket-contents.js";
 import type { PartitionReplica } from "../../../../src/replica/index.js";
@@ -171,6 +171,17 @@ describe("the contents of buckets", () => {
     const others = Array(100).fill(disk.replica(keysOf("a", rows)));
     const replicas = [disk.replica(keysOf("a", 50_000)), ...others];
     expect(told(disk, replicas)).toEqual(once(bucket("a", 50_000 + 100 * rows, true)));
+  });
+
+  it("take their values from all over a page, because the first members of a set may be shorter than the others", () => {
+    const disk = new ListedRows();
+    const rowKeys = keysOf("a", 640);
+    const replica = disk.replica(rowKeys);
+    const read = vi.spyOn(replica.rows, "readDurable");
+    told(disk, [replica]);
+    const places = read.mock.calls.map(([rowKey]) => rowKeys.indexOf(rowKey));
+    expect(places.length).toBeLessThan(100);
+    expect(places.filter((place) => place >= 320).length).toBe(places.length / 2);
   });
 
   it("weigh a large value like any other that was read, and not by the rows of its partition", () => {

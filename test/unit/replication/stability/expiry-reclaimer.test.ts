@@ -309,6 +309,25 @@ describe("the removal of expired rows", () => {
     expect(nextTurn()).toBe(2 * first);
   });
 
+  it("keeps up with all new rows of the partitions in which it is first, though its turns are never easy", () => {
+    const { expiring, member, peers, removed } = reclaimerOf(1);
+    peers.areBehind = true;
+    for (let turn = 0; turn < 40; turn++) {
+      expiring(0, 180);
+      member.runFor(100);
+    }
+    expect(40 * 180 - removed()).toBeLessThan(5 * 180);
+  });
+
+  it("gets no faster for new rows of a partition in which none is due", () => {
+    const { expiring, nextTurn, peers } = reclaimerOf(1, 2);
+    peers.areBehind = true;
+    expiring(500, 300);
+    const first = nextTurn();
+    expiring(60_000, 4 * first, 1);
+    expect(nextTurn()).toBe(first);
+  });
+
   it("takes few rows in a turn if they are large", () => {
     const { expiring, member, nextTurn, removed } = reclaimerOf(1);
     expiring(1_000, 7, 0, 2 ** 20);

@@ -18,7 +18,7 @@ interface Turn {
 
 /** Returns a function that runs so many turns, and tells how many rows each of them might remove. */
 function pacing({ dead = [] as readonly number[], hasClients = false } = {}) {
-  let [nowMs, counter, rowsIndexed] = [0, 0, 0];
+  let [nowMs, counter, rowsSince] = [0, 0, 0];
   const acknowledged = new Map<number, number>();
   const environment = {
     clock: { monotonicMs: () => nowMs },
@@ -34,13 +34,13 @@ function pacing({ dead = [] as readonly number[], hasClients = false } = {}) {
     { acknowledgedBy = [NEAR], areRowsLeft = true, newRows = 0, tookMs = 1 }: Turn = {},
   ) =>
     Array.from({ length: count }, () => {
-      const rows = pace.beginTurn(rowsIndexed);
+      const rows = pace.beginTurn(rowsSince);
       counter += rows;
       pace.removed({ actor: ACTOR, counter, partition: 0 } as Delta);
       nowMs += tookMs;
       pace.endTurn(areRowsLeft);
       for (const peer of acknowledgedBy) acknowledged.set(peer, counter);
-      rowsIndexed += newRows;
+      rowsSince = newRows;
       return rows;
     });
 }
@@ -71,15 +71,12 @@ describe("the pace of removals", () => {
     expect(pacing({ hasClients })(3, { tookMs })).toEqual(rows);
   });
 
-  it.each([300, 700, 1_500])(
-    "keeps up with half of %i new rows a turn, however busy the nodes are",
-    (newRows) => {
-      const rows = pacing({ hasClients: true })(1_000, { acknowledgedBy: [], newRows, tookMs: 90 });
-      const mean = rows.reduce((sum, each) => sum + each) / rows.length;
-      expect(mean).toBeGreaterThan(0.49 * newRows);
-      expect(mean).toBeLessThan(0.9 * newRows);
-    },
-  );
+  it.each([150, 350, 600])("outruns %i new rows a turn, however busy the nodes are", (newRows) => {
+    const rows = pacing({ hasClients: true })(1_000, { acknowledgedBy: [], newRows, tookMs: 90 });
+    const mean = rows.reduce((sum, each) => sum + each) / rows.length;
+    expect(mean).toBeGreaterThan(1.2 * newRows);
+    expect(mean).toBeLessThan(2 * newRows);
+  });
 
   it("slows down soon after a burst of new rows", () => {
     const turns = pacing();
