@@ -1,7 +1,7 @@
-import { Server, ServerCredentials } from "@grpc/grpc-js";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it } from "vitest";
 import { adminCommand } from "../../../../src/cli/admin/command.js";
-import { type admin, adminService } from "../../../../src/wire/index.js";
+import type { admin } from "../../../../src/wire/index.js";
+import { serveAdmin } from "../../admin-server.js";
 import { balancer } from "../../balancer.js";
 
 /** @param statusOf another id than `nodeId` stands for a connection that has broken between two calls */
@@ -12,16 +12,8 @@ function node(nodeId: string, statusOf = nodeId): Promise<string> {
   });
 }
 
-async function serving(handlers: Partial<admin.AdminServiceHandlers>): Promise<string> {
-  const server = new Server();
-  server.addService(adminService, handlers as admin.AdminServiceHandlers);
-  onTestFinished(() => server.forceShutdown());
-  const port = await new Promise<number>((resolve, reject) =>
-    server.bindAsync("127.0.0.1:0", ServerCredentials.createInsecure(), (error, bound) =>
-      error === null ? resolve(bound) : reject(error),
-    ),
-  );
-  return `127.0.0.1:${port}`;
+function serving(handlers: Partial<admin.AdminServiceHandlers>): Promise<string> {
+  return serveAdmin(handlers as admin.AdminServiceHandlers);
 }
 
 function digest(...endpoints: string[]): Promise<unknown> {

@@ -1,33 +1,10 @@
 import { once } from "node:events";
-import {
-  Server,
-  ServerCredentials,
-  type ServerUnaryCall,
-  type ServerWritableStream,
-  type sendUnaryData,
-  status,
-  type UntypedServiceImplementation,
-} from "@grpc/grpc-js";
+import { type ServerUnaryCall, type ServerWritableStream, type sendUnaryData, status } from "@grpc/grpc-js";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { type AdminClient, type Conflict, connectAdmin } from "../../../../src/client/index.js";
 import { type admin, adminService } from "../../../../src/wire/index.js";
+import { adminOf } from "../../admin-server.js";
 import { refusal } from "../fake-node.js";
-
-async function adminOf(handlers: UntypedServiceImplementation): Promise<AdminClient> {
-  const server = new Server();
-  server.addService(adminService, handlers);
-  const port = await new Promise<number>((resolve, reject) => {
-    server.bindAsync("127.0.0.1:0", ServerCredentials.createInsecure(), (error, bound) =>
-      error === null ? resolve(bound) : reject(error),
-    );
-  });
-  const client = connectAdmin(`127.0.0.1:${port}`);
-  onTestFinished(async () => {
-    await client.close();
-    server.forceShutdown();
-  });
-  return client;
-}
 
 describe("an admin client", () => {
   it("lists conflicts page by page, up to a limit, and goes over pages without any", async () => {

@@ -1,12 +1,12 @@
-import { Server, ServerCredentials } from "@grpc/grpc-js";
-import { describe, expect, it, onTestFinished } from "vitest";
-import { connectAdmin, type DigestProgress } from "../../../../src/client/index.js";
+import { describe, expect, it } from "vitest";
+import type { DigestProgress } from "../../../../src/client/index.js";
 import { AbsentNode, type NodeApi } from "../../../../src/node/index.js";
 import { getDigest, readDigest } from "../../../../src/server/admin/digest-calls.js";
 import { trustedCaller } from "../../../../src/server/requests/caller.js";
 import { streamCall } from "../../../../src/server/requests/stream-call.js";
 import { CallsInFlight } from "../../../../src/server/requests/unary-call.js";
-import { type admin, adminService } from "../../../../src/wire/index.js";
+import type { admin } from "../../../../src/wire/index.js";
+import { adminOf } from "../../admin-server.js";
 
 type Asked = Parameters<NodeApi["digest"]>;
 
@@ -30,24 +30,13 @@ function digesting() {
 
 async function served() {
   const node = digesting();
-  const server = new Server();
-  server.addService(adminService, {
+  const client = await adminOf({
     ReadDigest: streamCall<admin.ReadDigestRequest__Output, admin.ReadDigestResponse>(
       "ReadDigest",
       node.calls,
       () => {},
       (stream) => readDigest(node.parts, stream),
     ),
-  });
-  const port = await new Promise<number>((resolve, reject) => {
-    server.bindAsync("127.0.0.1:0", ServerCredentials.createInsecure(), (error, bound) =>
-      error === null ? resolve(bound) : reject(error),
-    );
-  });
-  const client = connectAdmin(`127.0.0.1:${port}`);
-  onTestFinished(async () => {
-    await client.close();
-    server.forceShutdown();
   });
   return { ...node, client };
 }

@@ -1,11 +1,9 @@
 import { getEventListeners } from "node:events";
-import { Server, ServerCredentials } from "@grpc/grpc-js";
-import { describe, expect, it, onTestFinished } from "vitest";
-import { connectAdmin } from "../../../../src/client/index.js";
+import { describe, expect, it } from "vitest";
 import { AbsentNode } from "../../../../src/node/index.js";
 import type { RepairStep } from "../../../../src/replication/index.js";
 import { repairCall } from "../../../../src/server/admin/repair-call.js";
-import { adminService } from "../../../../src/wire/index.js";
+import { adminOf } from "../../admin-server.js";
 import { openGate } from "../open-gate.js";
 
 interface Begun {
@@ -31,7 +29,6 @@ async function repairing() {
   const arrivals: (() => void)[] = [];
   const audited: string[] = [];
   const drain = new AbortController();
-  const server = new Server({ interceptors: [openGate()] });
   const repair = (isFull: boolean, step: Begun["step"]): (() => void) => {
     const one: Begun = { isFull, step, isCancelled: false };
     begun.push(one);
@@ -41,24 +38,17 @@ async function repairing() {
     };
   };
   const present = Object.assign(new AbsentNode("NOT_READY", "only repairs are expected"), { repair });
-  server.addService(adminService, {
-    Repair: repairCall(
-      { present },
-      (_method, outcome) => outcomes.push(outcome),
-      { begun: (_user, action) => audited.push(action) },
-      drain.signal,
-    ),
-  });
-  const port = await new Promise<number>((resolve, reject) => {
-    server.bindAsync("127.0.0.1:0", ServerCredentials.createInsecure(), (error, bound) =>
-      error === null ? resolve(bound) : reject(error),
-    );
-  });
-  const client = connectAdmin(`127.0.0.1:${port}`);
-  onTestFinished(async () => {
-    await client.close();
-    server.forceShutdown();
-  });
+  const client = await adminOf(
+    {
+      Repair: repairCall(
+        { present },
+        (_method, outcome) => outcomes.push(outcome),
+        { begun: (_user, action) => audited.push(action) },
+        drain.signal,
+      ),
+    },
+    { interceptors: [openGate()] },
+  );
   const begins = async (): Promise<Begun> => {
     if (begun.length === 0) await new Promise<void>((resolve) => arrivals.push(resolve));
     const [one] = begun;
