@@ -422,7 +422,7 @@ export interface NodeApi {
   /** What is kept for each peer that is away, or was since the node object was built. */
   hints(): readonly PeerHints[];
   /**
-   * @param onProgress is called after each few rows, and never before this returns. It gets undefined while the node still reads for an earlier caller
+   * @param onProgress is called every few rows, and never before this returns. It gets undefined while the node still reads for an earlier caller
    * @returns the function that gives the digest up. Nothing is called back afterwards
    */
   digest(

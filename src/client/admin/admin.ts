@@ -189,7 +189,7 @@ export class AdminClient implements AsyncDisposable {
     checkOptions(options, DIGEST_OPTIONS);
     checkListener(options.onProgress);
     const request = { isSummaryOnly: options.summaryOnly ?? false };
-    const digest = await this.#follow<admin.ReadDigestResponse__Output>(
+    const digest = await this.#stream<admin.ReadDigestResponse__Output>(
       { ...options, silenceMs: options.timeoutMs === undefined ? TIMEOUT_MS_DEFAULT : undefined },
       (callOptions) => this.#stub.readDigest(request, callOptions),
       ({ digest, partitionsDone, partitionsTotal, rowsRead }) => {
@@ -217,7 +217,7 @@ export class AdminClient implements AsyncDisposable {
   async repair(options: AdminRepairOptions = {}): Promise<RepairProgress> {
     checkOptions(options, REPAIR_OPTIONS);
     checkListener(options.onProgress);
-    const last = await this.#follow<admin.RepairResponse__Output>(
+    const last = await this.#stream<admin.RepairResponse__Output>(
       options,
       (callOptions) => this.#stub.repair({ isFull: options.full ?? false }, callOptions),
       (step) => options.onProgress?.(progressOf(step)),
@@ -353,7 +353,7 @@ export class AdminClient implements AsyncDisposable {
   }
 
   /** Reads a stream to its end, and resolves to its last message. With `silenceMs`, it fails if the node sends nothing for so long. */
-  async #follow<Step>(
+  async #stream<Step>(
     { signal, silenceMs, timeoutMs }: AdminCallOptions & { readonly silenceMs?: number | undefined },
     begin: (options: GrpcCallOptions) => ClientReadableStream<Step>,
     onStep: (step: Step) => void,

@@ -7,7 +7,7 @@ export const SEARCH_TIMEOUT_MS = 30_000;
 export interface AdminCallOptions {
   /**
    * Milliseconds until the call fails with DEADLINE_EXCEEDED. Default: 5000, but 15000 to change who the members are or what they hold, and 30000 to
-   * list the buckets.
+   * list the buckets. A digest and a repair have no default.
    */
   readonly timeoutMs?: number;
   /** Aborts the call with CANCELLED. */

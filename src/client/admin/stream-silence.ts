@@ -1,4 +1,4 @@
-/** Fails a stream on which the node sends nothing for too long. */
+/** Fails a stream on which the node sends nothing for too long. `SilenceLimit` would not notice a node that answers pings while its work stands still. */
 import type { Readable } from "node:stream";
 import { Metadata, status } from "@grpc/grpc-js";
 

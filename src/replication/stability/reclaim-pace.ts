@@ -1,10 +1,10 @@
 /**
- * How many expired rows a turn of the reclaimer removes. A removal costs every replica as much as a write, and no client waits for it. So without
- * a look at the peers, many rows that expire at once would fill the links, and the requests of clients would wait behind them for seconds.
+ * Decides how many expired rows a turn of the reclaimer removes. A removal costs every replica as much as a write, but nobody waits for its
+ * acknowledgement. Without this backpressure, many rows that expire at once would fill the links, and clients would wait behind them for seconds.
  *
- * While rows are left over, a turn removes twice as many as the one before if that one was easy, and otherwise half as many. A turn was easy if the peers of the
- * region have acknowledged its removals, and if it has kept no client waiting for long. The reclaimer does not slow down while new rows that will expire come
- * faster than it removes old ones, because the disk would fill up.
+ * While rows are left over, a turn removes twice as many as the one before if the cluster has kept up, and otherwise half as many. The cluster has
+ * kept up if a peer of the region has acknowledged the removals, and no client had to wait long. The pace also rises while new expiring rows
+ * come faster than old ones are removed, because the disk would fill up.
  */
 import type { Delta } from "../../codec/index.js";
 import type { PeerClocks } from "../deltas/acks.js";
@@ -13,12 +13,12 @@ import type { Environment } from "../environment.js";
 const ROWS_LEAST = 100;
 const ROWS_MOST = 800;
 /**
- * Beside clients, a turn is to take no longer. One begins every 100 ms, and the node spends several times as long on what follows: the batch, the
- * removals of its peers, and the tombstones.
+ * While the node serves clients, a turn should take at most this long. Turns begin 100 ms apart, and the node needs most of that for other
+ * things: its clients, the batch, the removals of its peers, and the tombstones.
  */
-const BRIEF_MS = 10;
-/** So many rows are removed for each new one, so that a backlog shrinks under any load. */
-const REMOVALS_A_NEW_ROW = 1.25;
+const TURN_BUDGET_MS = 10;
+/** So many rows are removed for each new one, up to the highest pace, so that the backlog does not grow. */
+const REMOVALS_PER_NEW_ROW = 1.25;
 /** A burst of new rows keeps the pace up for ten turns at most. */
 const OWED_ROWS_MAX = 10 * ROWS_MOST;
 
@@ -33,7 +33,7 @@ export class ReclaimPace {
   #areRowsLeft = false;
   #begunAtMs = 0;
   #tookMs = 0;
-  /** So many removals are lacking to keep up with new rows. */
+  /** The removals by which the node has fallen behind the new rows. */
   #owedRows = 0;
 
   constructor(environment: PaceEnvironment, peerClocks: Pick<PeerClocks, "get">) {
@@ -43,13 +43,13 @@ export class ReclaimPace {
 
   /**
    * Returns how many rows the turn may remove.
-   * @param newRows how many rows have got an end since the last turn, in the partitions of this one
+   * @param newRows how many expiring rows were added since the last turn, in the partitions that are due now
    */
   beginTurn(newRows: number): number {
-    const owedRows = this.#owedRows + REMOVALS_A_NEW_ROW * newRows - this.#rows;
+    const owedRows = this.#owedRows + REMOVALS_PER_NEW_ROW * newRows - this.#rows;
     this.#owedRows = this.#areRowsLeft ? Math.max(0, Math.min(OWED_ROWS_MAX, owedRows)) : 0;
     if (!this.#areRowsLeft) this.#rows = ROWS_LEAST;
-    else if (this.#owedRows > 0 || this.#wasEasy()) this.#rows = Math.min(ROWS_MOST, 2 * this.#rows);
+    else if (this.#owedRows > 0 || this.#hasKeptUp()) this.#rows = Math.min(ROWS_MOST, 2 * this.#rows);
     else this.#rows = Math.max(ROWS_LEAST, this.#rows / 2);
     this.#removals.clear();
     this.#begunAtMs = this.#environment.clock.monotonicMs();
@@ -65,8 +65,8 @@ export class ReclaimPace {
     this.#tookMs = this.#environment.clock.monotonicMs() - this.#begunAtMs;
   }
 
-  #wasEasy(): boolean {
-    if (this.#environment.live.isPresent && this.#tookMs > BRIEF_MS) return false;
+  #hasKeptUp(): boolean {
+    if (this.#environment.live.isPresent && this.#tookMs > TURN_BUDGET_MS) return false;
     return this.#removals.values().every((delta) => this.#hasArrived(delta));
   }
 

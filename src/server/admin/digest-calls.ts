@@ -10,7 +10,7 @@ import type { HostedNode } from "../host/node-host.js";
 import { isFailure, reportFailure } from "../requests/failure.js";
 import type { UnaryWork } from "../requests/unary-call.js";
 
-/** A client takes a silence of five seconds for a node that hangs. */
+/** The time between two messages of progress. The SDK gives up after five seconds without one. */
 const PROGRESS_MS = 250;
 const NOT_BEGUN: DigestProgress = { partitionsDone: 0, partitionsTotal: 0, rowsRead: 0 };
 const DRAINING = failure("DRAINING", "this node is shutting down, so its digest has ended unfinished");

@@ -328,8 +328,8 @@ export const EXPIRING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/stability/reclaim-pace.ts",
-        find: "this.#tookMs > BRIEF_MS",
-        replace: "this.#tookMs < -BRIEF_MS",
+        find: "this.#tookMs > TURN_BUDGET_MS",
+        replace: "this.#tookMs < -TURN_BUDGET_MS",
       },
     ],
   },

@@ -309,7 +309,7 @@ describe("the removal of expired rows", () => {
     expect(nextTurn()).toBe(2 * first);
   });
 
-  it("keeps up with all new rows of the partitions in which it is first, though its turns are never easy", () => {
+  it("keeps up with all new rows of the partitions in which it is first, though its peers are behind", () => {
     const { expiring, member, peers, removed } = reclaimerOf(1);
     peers.areBehind = true;
     for (let turn = 0; turn < 40; turn++) {
