@@ -81,6 +81,30 @@ describe("a long backlog", () => {
     expect(crossings(cluster, US, () => cluster.healAll())).toBeLessThan(2);
   });
 
+  it("is not taken for damage while replicas with equal clocks have different parts of it", () => {
+    const settings = { catchUpBytesPerSecond: 20_000, auditIntervalMs: 1_000 };
+    const cluster = SimulatedCluster.ready({
+      regions: ["eu", "us"],
+      nodesPerRegion: 3,
+      partitions: 1,
+      settings,
+    });
+    onTestFinished(() => cluster.stopAll());
+    cluster.cutRegions("eu", "us");
+    cluster.runFor(6_000);
+    fill(cluster, 1_000, 1);
+    cluster.healAll();
+    for (const source of ["eu-1", "eu-2", "eu-3"]) cluster.cut("us-1", source);
+    cluster.waitUntil(
+      "the backlog has arrived",
+      () => cluster.counter("us-1", "catch_up_rows") >= 1_000,
+      120_000,
+    );
+    expect(cluster.counter("us-1", "audit_rounds")).toBeGreaterThan(2);
+    for (const counter of ["audit_mismatches", "rows_repaired"] as const)
+      expect(US.map((nodeId) => cluster.counter(nodeId, counter))).toEqual([0, 0, 0]);
+  });
+
   it("does not wait for a replica that stays cut off from its sources", () => {
     const cluster = twoRegions(64);
     const heal = (): void => {

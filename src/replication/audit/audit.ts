@@ -3,20 +3,20 @@
  * there. So every few seconds the node compares its sketches with those of one peer, in turn; where all is equal that
  * costs a few kilobytes. The audit is always on and needs no schedule.
  *
- * A partition under writes has unequal clocks most of the time, and is left for the next round. One that was left out
- * several times, or whose disk has lost rows, is compared anyway, and then only rows that no write in progress has touched are repaired.
+ * A partition under writes has unequal clocks most of the time, and is left for the next round. So is one in the middle of a
+ * catch-up. One that was left out several times, or whose disk has lost rows, is compared anyway, and then only rows that no write in
+ * progress has touched are repaired.
  */
 import type { AuditRequestMessage } from "../../codec/index.js";
 import type { PartitionReplica } from "../../replica/index.js";
 import type { Timer } from "../../runtime/index.js";
-import type { CatchUp } from "../catch-up/catch-up.js";
 import type { Environment } from "../environment.js";
 import type { DamageVotes } from "../repair/damage-vote.js";
 import type { RowRepair } from "../repair/row-repair.js";
 import { AuditClient } from "./client.js";
 import { AuditRows } from "./rows.js";
 import type { Scrubber } from "./scrubber.js";
-import { AuditService, isAuditable, isSketchDurable } from "./service.js";
+import { AuditService, type CatchUpState, isAuditable, isSettled } from "./service.js";
 import { type AuditResult, AuditSession } from "./session.js";
 
 /** Milliseconds from one peer to the next, by default. */
@@ -28,6 +28,7 @@ const SOON_MS = 100;
 
 export class Audit {
   readonly #environment: Environment;
+  readonly #catchUp: CatchUpState;
   readonly #scrubber: Scrubber;
   readonly #rows: AuditRows;
   readonly #service: AuditService;
@@ -46,7 +47,7 @@ export class Audit {
   constructor(
     environment: Environment,
     healers: {
-      readonly catchUp: Pick<CatchUp, "isBringing">;
+      readonly catchUp: CatchUpState;
       readonly rowRepair: RowRepair;
       readonly votes: DamageVotes;
     },
@@ -54,6 +55,7 @@ export class Audit {
     intervalMs: number,
   ) {
     this.#environment = environment;
+    this.#catchUp = healers.catchUp;
     this.#scrubber = scrubber;
     this.#intervalMs = intervalMs;
     this.#rows = new AuditRows(environment, healers.rowRepair, healers.votes);
@@ -100,8 +102,8 @@ export class Audit {
     const environment = this.#environment;
     const leftOut = this.#leftOutWith(peer);
     const auditable = this.sharedWith(peer).filter(isAuditable);
-    const settled = auditable.filter(isSketchDurable);
-    const others = auditable.filter((replica) => !isSketchDurable(replica));
+    const settled = auditable.filter((replica) => isSettled(replica, this.#catchUp));
+    const others = auditable.filter((replica) => !isSettled(replica, this.#catchUp));
     const before = this.#differences.get(peer) ?? new Map<number, ReadonlySet<bigint>>();
     const now = new Map<number, ReadonlySet<bigint>>();
     this.#differences.set(peer, now);
@@ -129,6 +131,7 @@ export class Audit {
       forced,
       lasting,
       isUrgent,
+      isCatchingUp: ({ partition }) => this.#catchUp.isMidway(partition),
       scrub: ({ partition }) => this.#scrubber.request(partition),
       done: (result) => {
         this.#isRunning = false;

@@ -38,6 +38,9 @@ const LOOKUPS_MAX = 4;
 /** The result of a search serves further requests for this long. */
 const SEARCH_LASTS_MS = 5_000;
 
+/** What an audit has to know of the catch-ups of its node. */
+export type CatchUpState = Pick<CatchUp, "isBringing" | "isMidway">;
+
 /** A search of some partitions for rows by the hashes of their keys. */
 interface Search {
   readonly partitions: string;
@@ -56,12 +59,12 @@ interface Asker {
 export class AuditService {
   readonly #environment: Environment;
   readonly #rows: AuditRows;
-  readonly #catchUp: Pick<CatchUp, "isBringing">;
+  readonly #catchUp: CatchUpState;
   #lookups = 0;
   /** The last one of each asker. */
   readonly #searches = new Map<number, Search>();
 
-  constructor(environment: Environment, rows: AuditRows, catchUp: Pick<CatchUp, "isBringing">) {
+  constructor(environment: Environment, rows: AuditRows, catchUp: CatchUpState) {
     this.#environment = environment;
     this.#rows = rows;
     this.#catchUp = catchUp;
@@ -91,7 +94,7 @@ export class AuditService {
       if (!isComparable) busy.push(partition);
       else if (
         clock !== undefined &&
-        !(isSketchDurable(replica) && clockDigest(replica.durableClock) === clock)
+        !(isSettled(replica, this.#catchUp) && clockDigest(replica.durableClock) === clock)
       )
         busy.push(partition);
       else if (replica.sketch.check !== check) {
@@ -182,7 +185,9 @@ export class AuditService {
     // Whoever asks for that row alone wants to know whether a walk would be cheap. A thorough look is not.
     const isProbe = request.wanted.length === 0 && asked.every(({ rowKey }) => rowKey === NO_ROW);
     const isUnderWay = (row: FoundRow, clock: VersionVector): boolean =>
-      isProbe ? mayHaveTouched(row.replica, row.rowKey, clock) : this.#rows.isUnderWay(row, clock);
+      isProbe
+        ? this.#catchUp.isMidway(row.replica.partition) || mayHaveTouched(row.replica, row.rowKey, clock)
+        : this.#rows.isUnderWay(row, clock);
     for (const each of isMoved ? [] : [...asked, ...found]) {
       const askerClock = askerClocks.get(each.replica.partition);
       // A write is under way to the asker.
@@ -276,9 +281,13 @@ export function isAuditable(replica: PartitionReplica): boolean {
   return replica.doubt === undefined && replica.sketch.isReady;
 }
 
-/** Whether all rows in the sketch are durable. */
-export function isSketchDurable(replica: PartitionReplica): boolean {
-  return replica.rows.isDurable && replica.clock.equals(replica.durableClock);
+/**
+ * Whether the durable clock stands for the rows in the sketch. After a cut between regions, the replicas of a region have equal clocks, and
+ * each has other pages of its catch-up.
+ */
+export function isSettled(replica: PartitionReplica, catchUp: CatchUpState): boolean {
+  const { clock, durableClock, partition, rows } = replica;
+  return rows.isDurable && clock.equals(durableClock) && !catchUp.isMidway(partition);
 }
 
 /** The sum of some sketches' cells `[from, to)`. */

@@ -55,6 +55,8 @@ interface SessionParts {
   lasting(replica: PartitionReplica, differences: ReadonlySet<bigint>): ReadonlySet<bigint>;
   /** Whether a walk is worth its cost although hundreds of writes are under way, which alone would keep the sketch from decoding. */
   isUrgent(replica: PartitionReplica): boolean;
+  /** Whether a catch-up has brought some of its pages. */
+  isCatchingUp(replica: PartitionReplica): boolean;
   /** A sketch and its rows contradict each other. */
   scrub(replica: PartitionReplica): void;
   done(result: AuditResult): void;
@@ -203,7 +205,7 @@ export class AuditSession {
   /**
    * Rows that a write under way may have touched are left alone. Where one side lacks hundreds of writes, that may be any row, and
    * a walk would read them all for nothing. A row that nobody can have touched tells: the peer leaves it out if we lack so many, and
-   * sends its clock along with it if not.
+   * sends its clock along with it if not. A replica in the middle of a catch-up counts as far away, whatever its clock says.
    */
   #ifNear(replica: PartitionReplica, walk: () => void): void {
     const { ask, environment } = this.#parts;
@@ -217,7 +219,7 @@ export class AuditSession {
       (reply) =>
         this.#answered(reply, ({ parts: [theirs] }) => {
           const isNear = theirs?.clock !== undefined && touchedBeyond(replica, theirs.clock) !== undefined;
-          if (isNear) walk();
+          if (isNear && !this.#parts.isCatchingUp(replica)) walk();
           else this.#leaveOut([replica]);
         }),
     );

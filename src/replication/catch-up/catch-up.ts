@@ -168,6 +168,11 @@ export class CatchUp {
     return session?.source === peer && session.isBringing(rowKey);
   }
 
+  /** Whether a session of this partition has brought rows, and has more to bring. Until it ends, the clock does not tell which rows are here. */
+  isMidway(partition: number): boolean {
+    return (this.#sessions.get(partition)?.progress.rowsReceived ?? 0) > 0;
+  }
+
   /** How many sessions this peer is the source of. */
   sessionsFrom(peer: number): number {
     return [...this.#sessions.values()].filter(({ source }) => source === peer).length;

@@ -112,7 +112,9 @@ class Approach {
     const isLeast = missing <= this.#least * NEARER;
     this.#roundsSinceLeast = isLeast ? 0 : this.#roundsSinceLeast + 1;
     const isStuck = (!isNearer && this.#wasNoNearer) || this.#roundsSinceLeast >= ROUNDS_FOR_A_LOW;
-    if (isLeast || isStuck) [this.#least, this.#roundsSinceLeast] = [missing, 0];
+    // The first round has looked at some partitions before their clocks came, so its number is too low.
+    const isFirst = this.#last === Number.POSITIVE_INFINITY;
+    if ((isLeast || isStuck) && !isFirst) [this.#least, this.#roundsSinceLeast] = [missing, 0];
     [this.#last, this.#wasNoNearer] = [missing, !isNearer];
     return isStuck;
   }

@@ -87,6 +87,8 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "busy-scan-spreads-a-loss": { file: "test/simulation/busy-partitions.test.ts" },
   "busy-vote-restores-nothing": { file: "test/simulation/busy-partitions.test.ts" },
   "watch-starves-an-actor": { file: "test/simulation/busy-partitions.test.ts" },
+  "audit-compares-half-a-catch-up": { file: "test/simulation/slow-lines.test.ts" },
+  "first-round-sets-the-low": { file: "test/unit/replication/catch-up/throttle.test.ts" },
   "pages-never-grow": { file: "test/simulation/busy-partitions.test.ts" },
   "lagging-replica-never-purges": { file: "test/simulation/busy-partitions.test.ts" },
   "reclaimer-blamed-for-old-times": { file: "test/simulation/busy-partitions.test.ts" },

@@ -243,6 +243,18 @@ export const GUARDING: readonly Mutant[] = [
     ],
   },
   {
+    name: "first-round-sets-the-low",
+    rule: "7",
+    why: "the first round of anti-entropy after a cut sees all that is missing",
+    edits: [
+      {
+        file: "src/replication/catch-up/throttle.ts",
+        find: "const isFirst = this.#last === Number.POSITIVE_INFINITY;",
+        replace: "const isFirst = false;",
+      },
+    ],
+  },
+  {
     name: "pages-never-grow",
     rule: "7",
     why: "a distant replica catches up although more is written than one usual page a round trip",
@@ -299,6 +311,18 @@ export const GUARDING: readonly Mutant[] = [
         file: "src/replication/audit/rows.ts",
         find: "this.#looks.grant(durableClock, theirs)",
         replace: "this.#looks.grant(durableClock, theirs) && false",
+      },
+    ],
+  },
+  {
+    name: "audit-compares-half-a-catch-up",
+    rule: "14",
+    why: "replicas with equal clocks have equal rows",
+    edits: [
+      {
+        file: "src/replication/catch-up/catch-up.ts",
+        find: "return (this.#sessions.get(partition)?.progress.rowsReceived ?? 0) > 0;",
+        replace: "return partition < 0;",
       },
     ],
   },

@@ -9,12 +9,16 @@ import type { AuditResult } from "../../../../src/replication/audit/session.js";
 import { DamageVotes } from "../../../../src/replication/index.js";
 import { putOf } from "../../../../src/simulator/index.js";
 import { Lab } from "../lab.js";
-import { shownRow } from "../scripted-node.js";
+import { keysUpTo, shownRow } from "../scripted-node.js";
 import { AuditedPair, INTERVAL_MS, NOTHING_FOUND } from "./audited-pair.js";
 
 function auditOf(lab: Lab, number: number): Audit {
   const { environment } = lab.node(number);
-  const healers = { rowRepair: { repair: () => false }, votes: new DamageVotes(environment) };
+  const healers = {
+    catchUp: { isMidway: () => false },
+    rowRepair: { repair: () => false },
+    votes: new DamageVotes(environment),
+  };
   const scrubber = { request: () => undefined };
   return new Audit(
     environment,
@@ -181,4 +185,28 @@ it("a partition that is always being written here is compared now and then", () 
     return pair.ours.take("audit-request")[0]?.entries.length === 1 ? "c" : "-";
   });
   expect(outcomes.join("")).toMatch(/^(-{2,})c\1c/);
+});
+
+describe.each(["ours", "theirs"] as const)("while a catch-up of %s is under way", (side) => {
+  /** The clocks are equal, and more rows differ than a sketch can tell. */
+  function differingPair(): AuditedPair {
+    const pair = new AuditedPair();
+    pair.write(0, keysUpTo(500));
+    pair.ours.lose(0, keysUpTo(400));
+    pair.catchingUp.add(pair[side]);
+    return pair;
+  }
+
+  it("the audit lists no rows, however often it has left the partition out", () => {
+    const pair = differingPair();
+    const results = Array.from({ length: 8 }, () => pair.run());
+    expect(results).toEqual(Array(8).fill({ ...NOTHING_FOUND, busy: [0] }));
+    expect(pair.requests()).not.toContain("audit-list-request");
+    pair.catchingUp.clear();
+    expect(pair.run()).toMatchObject({ busy: [], repaired: 400 });
+  });
+
+  it("an operator's repair compares all the same", () => {
+    expect(differingPair().run(true)).toMatchObject({ busy: [], repaired: 400 });
+  });
 });

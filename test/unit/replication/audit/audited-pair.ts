@@ -18,6 +18,8 @@ export class AuditedPair {
   /** The partitions that either node was to scrub, and the rows that it was to heal. */
   readonly scrubbed: number[] = [];
   readonly healed: RowKey[] = [];
+  /** The nodes that are in the middle of a catch-up. */
+  readonly catchingUp = new Set<ScriptedNode>();
   /** Is called when a message arrives, and returns what the receiver gets in its place. */
   tamper: (message: Message) => Message | undefined = (message) => message;
 
@@ -59,7 +61,7 @@ export class AuditedPair {
       request: (partition) => void this.scrubbed.push(partition),
     };
     const healers = {
-      catchUp: { isBringing: () => false },
+      catchUp: { isBringing: () => false, isMidway: () => this.catchingUp.has(node) },
       rowRepair: rowRepair as RowRepair,
       votes: new DamageVotes(environment),
     };

@@ -38,6 +38,7 @@ function audit(
     forced: [replica],
     lasting: (_replica, differences) => differences,
     isUrgent: () => isUrgent,
+    isCatchingUp: () => false,
     scrub: () => undefined,
     done: (outcome) => {
       result = outcome;

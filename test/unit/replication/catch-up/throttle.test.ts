@@ -76,6 +76,13 @@ describe("the throttle of catch-ups", () => {
     expect(throttle.pageScale).toBe(scale);
   });
 
+  it("does not measure its progress against a first round that has seen only a part of the backlog", () => {
+    const throttle = new CatchUpThrottle(RATE);
+    throttle.noteMissing(300);
+    for (let missing = 1_000; missing > 0; missing -= 20) throttle.noteMissing(missing);
+    expect(throttle.pageScale).toBe(1);
+  });
+
   it("rests less from round to round while it comes no nearer, and as before once all is there", () => {
     const throttle = new CatchUpThrottle(RATE);
     throttle.noteLive(0, 1);
