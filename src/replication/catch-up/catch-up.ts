@@ -7,7 +7,7 @@
  * its rows to the next one (`CopyAttempts`).
  */
 import type { VersionVector } from "../../causality/index.js";
-import type { CatchUpPage, CatchUpRequest, RowKey } from "../../codec/index.js";
+import type { AckEntry, CatchUpPage, CatchUpRequest, RowKey } from "../../codec/index.js";
 import { aboveFloor, FullSync, isUnfilled, type PartitionReplica } from "../../replica/index.js";
 import { knob } from "../../runtime/index.js";
 import type { Fill } from "../bounds.js";
@@ -320,6 +320,11 @@ export class CatchUp {
     if (session?.accepts(page) === false) return;
     if (session !== undefined && isFillingPage(session.replica, page)) this.#noteFilling(nowMs);
     this.#intake.add(from, page);
+  }
+
+  /** A write waits for this replica. If the replica lacks its dot, it waits for a catch-up. */
+  remind({ actor, counter, partition }: AckEntry): void {
+    if (this.#environment.replica(partition)?.clock.covers(actor, counter) === false) this.#intake.hurry();
   }
 
   #noteFilling(atMs: number): void {

@@ -1,7 +1,8 @@
 /**
  * Queues the catch-up pages that have arrived, and takes them one by one. Taking the pages of all sessions at once would
  * block every live request for half a second. While live writes arrive, the node rests for longer than the pages before
- * the rest took, so that live requests get most of this node's time.
+ * the rest took, so that live requests get most of this node's time. It rests longer still while it has clients of its own, as after
+ * a cut between regions, unless a write waits for the catch-up.
  */
 import type { CatchUpPage } from "../../codec/index.js";
 import type { Timer } from "../../runtime/index.js";
@@ -14,6 +15,8 @@ import { bytesOf, CatchUpThrottle } from "./throttle.js";
  * few rows, and live writes wait for it. With a rest for each, these writes would time out on a busy machine.
  */
 const WORK_MS_MIN = 2;
+/** A write that still waits sends its next reminder within this time. */
+const HURRY_MS = 2_000;
 
 export class CatchUpIntake {
   readonly #environment: Environment;
@@ -27,6 +30,7 @@ export class CatchUpIntake {
   #workedMs = 0;
   /** How much later than planned the last rest ended. */
   #lateMs = 0;
+  #hurriesUntilMs = Number.NEGATIVE_INFINITY;
   #pause: Timer | undefined;
 
   constructor(
@@ -61,6 +65,11 @@ export class CatchUpIntake {
     this.#throttle.noteMissing(missing);
   }
 
+  /** A write waits for a catch-up of this node. */
+  hurry(): void {
+    this.#hurriesUntilMs = this.#environment.clock.monotonicMs() + HURRY_MS;
+  }
+
   add(from: number, page: CatchUpPage): void {
     const nowMs = this.#environment.clock.monotonicMs();
     this.#noteLive(nowMs);
@@ -88,7 +97,7 @@ export class CatchUpIntake {
   }
 
   #takeNext(): void {
-    const { clock, timers } = this.#environment;
+    const { clock, live, timers } = this.#environment;
     const next = this.#arrived.shift();
     this.#isDue = false;
     if (next === undefined) return;
@@ -98,7 +107,9 @@ export class CatchUpIntake {
     this.#noteLive(endMs);
     this.#workedMs += endMs - startMs;
     if (this.#workedMs < WORK_MS_MIN) return this.#takeSoon();
-    const restMs = this.#throttle.restAfter(endMs, this.#workedMs, this.#lateMs);
+    // The source of a copy sets its pace.
+    const favoursClients = live.isPresent && next.page.body.kind !== "copy" && endMs >= this.#hurriesUntilMs;
+    const restMs = this.#throttle.restAfter(endMs, this.#workedMs, this.#lateMs, favoursClients);
     this.#workedMs = 0;
     this.#lateMs = 0;
     if (restMs === 0) return this.#takeSoon();

@@ -7,11 +7,13 @@ import type { CatchUpPage } from "../../codec/index.js";
 import { PAGE_SCALE_MAX } from "../../replica/index.js";
 import { ByteBudget } from "./byte-budget.js";
 
-/**
- * Beside live writes so many times as long as a page took is left to others, and of the budget as much. A page costs as much
- * again, before it is taken and on its way to disk.
- */
+/** Beside live writes, the node rests so many times as long as a page took, and leaves as much of the budget. */
 const REST_BESIDE_LIVE = 3;
+/**
+ * The rest is so many times as long for the node's own clients. Merged rows cost about three times as much again outside their page: they are
+ * decoded, stored, and written once more when the clock has reached them. That work fills the usual rest, and clients would find the node always busy.
+ */
+const LONGER_FOR_CLIENTS = 2.5;
 /**
  * The event loop runs late where processors have more to do than they can. Live requests wait as long, at every node that they
  * pass, so a catch-up gives way beyond its own node.
@@ -67,12 +69,14 @@ export class CatchUpThrottle {
    * @param nowMs monotonic
    * @param workedMs what the node did for a page
    * @param lateMs how much later than asked for the node came to that page
+   * @param favoursClients whether the node has clients, and no write waits for the catch-up
    * @returns how long to do nothing for the next one
    */
-  restAfter(nowMs: number, workedMs: number, lateMs = 0): number {
-    if (!this.#isBesideLive(nowMs)) return 0;
+  restAfter(nowMs: number, workedMs: number, lateMs = 0, favoursClients = false): number {
+    if (!favoursClients && !this.#isBesideLive(nowMs)) return 0;
+    const costMs = favoursClients ? workedMs * LONGER_FOR_CLIENTS : workedMs;
     const lateness = Math.max(0, lateMs - USUAL_LATENESS_MS) * REST_BESIDE_OTHERS;
-    return Math.min(REST_MS_MAX, (workedMs + lateness / REST_BESIDE_LIVE) * this.#rest);
+    return Math.min(REST_MS_MAX, (costMs + lateness / REST_BESIDE_LIVE) * this.#rest);
   }
 
   /**

@@ -37,8 +37,16 @@ class Receiver {
     this.#lab.node(1).environment.counters.add("deltas_received");
   }
 
-  pages(count: number): void {
-    const body = { kind: "below-floor" } as const;
+  /** A client reads from this node. */
+  clientCall(): void {
+    this.#lab.node(1).environment.live.timed(() => undefined);
+  }
+
+  hurry(): void {
+    this.#intake.hurry();
+  }
+
+  pages(count: number, body: CatchUpPage["body"] = { kind: "below-floor" }): void {
     const page = (session: number): CatchUpPage => ({
       type: "catch-up-page",
       partition: 0,
@@ -63,6 +71,12 @@ class Receiver {
   }
 }
 
+function copyPage(bytes: number): CatchUpPage["body"] {
+  const entries = StoredEntries.of([[Buffer.alloc(0), Buffer.alloc(bytes)]]);
+  const clock = new VersionVector();
+  return { kind: "copy", target: clock, floor: clock, entries, isLast: false };
+}
+
 /** How long the node waits with its next two questions for a page, after it got one of `bytes`. */
 function pausesAfter(bytes: number, layout: Layout): readonly number[] {
   const { environment, replica } = new Lab({ eu: 4 }).node(4);
@@ -72,16 +86,7 @@ function pausesAfter(bytes: number, layout: Layout): readonly number[] {
     2 ** 26,
     () => undefined,
   );
-  const entries = [[Buffer.alloc(0), Buffer.alloc(bytes)]] as const;
-  const clock = new VersionVector();
-  const body = {
-    kind: "copy",
-    target: clock,
-    floor: clock,
-    entries: StoredEntries.of(entries),
-    isLast: false,
-  } as const;
-  intake.add(2, { type: "catch-up-page", partition: 0, session: 1, hlc: 0n, body });
+  intake.add(2, { type: "catch-up-page", partition: 0, session: 1, hlc: 0n, body: copyPage(bytes) });
   const pausesMs = [intake.pauseBefore(0), intake.pauseBefore(0)];
   intake.close();
   return pausesMs.map(Math.round);
@@ -125,6 +130,37 @@ describe("the receiving side of catch-up", () => {
     receiver.pages(4);
     receiver.runFor(200);
     expect(receiver.pausesMs).toEqual([3 * WORK_MS, 3 * WORK_MS, 3 * WORK_MS]);
+  });
+
+  it("rests longer for clients of its own, even if they only read", () => {
+    const receiver = new Receiver();
+    receiver.clientCall();
+    receiver.pages(2);
+    receiver.runFor(200);
+    expect(receiver.pausesMs[0]).toBeGreaterThan(6 * WORK_MS);
+  });
+
+  it("does not rest longer for them while a write waits, and does again afterwards", () => {
+    const receiver = new Receiver();
+    const pauseMs = (): number | undefined => {
+      receiver.clientCall();
+      receiver.liveWrite();
+      receiver.pages(2);
+      receiver.runFor(5_000);
+      return receiver.pausesMs.at(-1);
+    };
+    receiver.hurry();
+    expect(pauseMs()).toBe(3 * WORK_MS);
+    expect(pauseMs()).toBeGreaterThan(6 * WORK_MS);
+  });
+
+  it("does not rest longer for them after a page of a copy", () => {
+    const receiver = new Receiver();
+    receiver.clientCall();
+    receiver.liveWrite();
+    receiver.pages(2, copyPage(1));
+    receiver.runFor(200);
+    expect(receiver.pausesMs).toEqual([3 * WORK_MS]);
   });
 
   it("rests once for several small pages, in the same proportion", () => {
