@@ -26,6 +26,8 @@ import type { RowStore } from "./row-store.js";
 /** A page ends after so many rows or bytes. Its rows are written again, and the batch keeps what they were before. */
 const PAGE_ROWS = 256;
 const PAGE_BYTES = 256 * 1024;
+/** The first page of a sweep waits for nobody, so it is short. Most sweeps need no other. */
+const FIRST_PAGE_ROWS = 16;
 /** The most rows that one sweep lists for an announcement. */
 export const ORPHANED_MAX = 1_000;
 
@@ -36,6 +38,9 @@ export interface AheadReport {
   readonly announced: VersionVector;
   readonly orphaned: readonly RowKey[];
 }
+
+/** Runs a task when it is its turn. The task calls `leave` at its end. */
+type Queue = (task: (leave: () => void) => void) => void;
 
 interface Sweep {
   readonly orphans: VersionVector;
@@ -59,20 +64,39 @@ export class AheadRows {
    * Goes through all marked rows, page by page. It removes from `ahead` what the clock covers, and reports the dots of
    * past actors that are left. There is no report if the disk fails first. Where no row can be ahead, the disk is not searched: LevelDB
    * passes all that was removed behind an empty range before it says that the range is empty.
+   *
+   * @param queue where a sweep waits that has more to do than its first page
    */
-  sweep(isPast: (actor: Actor) => boolean, done: (report: AheadReport | undefined) => void): void {
+  sweep(
+    isPast: (actor: Actor) => boolean,
+    done: (report: AheadReport | undefined) => void,
+    queue: Queue = (task) => task(() => undefined),
+  ): void {
     const sweep = { orphans: new VersionVector(), announced: new VersionVector(), orphaned: [], found: 0 };
     // A delta that came while the removal of its author was being stored may still be ahead of the durable clock.
     if (!this.#rows.mayBeAhead)
       return this.#rows.isDurable ? done(sweep) : this.#commit.whenDurable(() => done(sweep));
     const end = this.#rows.beginSweep();
-    this.#sweepOn(sweep, isPast, undefined, (isComplete) => {
+    const finish = (isComplete: boolean): void => {
       // Peers hear the result beside the durable clock. That clock must have the dots that have overtaken or announced the rows.
       this.#commit.whenDurable(() => {
         end(!isComplete || sweep.found > 0);
         done(isComplete ? sweep : undefined);
       });
-    });
+    };
+    const limit = knob("ahead-page-rows", PAGE_ROWS);
+    const goOn = (afterRow: RowKey | undefined, leave: () => void): void =>
+      this.#sweepPage(sweep, isPast, { afterRow, limit }, (step) => {
+        if (typeof step === "object") return goOn(step.afterRow, leave);
+        finish(step);
+        this.#commit.whenDurable(leave);
+      });
+    this.#sweepPage(
+      sweep,
+      isPast,
+      { afterRow: undefined, limit: Math.min(limit, FIRST_PAGE_ROWS) },
+      (step) => (typeof step === "object" ? queue((leave) => goOn(step.afterRow, leave)) : finish(step)),
+    );
   }
 
   /**
@@ -101,13 +125,13 @@ export class AheadRows {
     this.#commit.put(key, record);
   }
 
-  #sweepOn(
+  /** `done` is told where the next page begins, or whether the sweep is complete if there is none. */
+  #sweepPage(
     sweep: Sweep,
     isPast: (actor: Actor) => boolean,
-    afterRow: RowKey | undefined,
-    done: (isComplete: boolean) => void,
+    { afterRow, limit }: { readonly afterRow: RowKey | undefined; readonly limit: number },
+    done: (step: { readonly afterRow: RowKey | undefined } | boolean) => void,
   ): void {
-    const limit = knob("ahead-page-rows", PAGE_ROWS);
     this.#commit.scanKeys(aheadRange(this.#partition, afterRow), limit, "pending", (error, keys) => {
       if (error !== undefined || this.#rows.isFrozen) return done(false);
       let bytes = 0;
@@ -121,7 +145,7 @@ export class AheadRows {
       }
       if (taken.length === keys.length && keys.length < limit) return done(true);
       // Without the wait, a slow disk would let all rows of the partition pile up in memory.
-      this.#commit.whenDurable(() => this.#sweepOn(sweep, isPast, taken.at(-1), done));
+      this.#commit.whenDurable(() => done({ afterRow: taken.at(-1) }));
     });
   }
 

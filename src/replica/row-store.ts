@@ -115,6 +115,11 @@ export class RowStore {
     this.#mayBeAhead = mayBe;
   }
 
+  /** Whether a search through the rows that are marked as ahead has begun, and has not ended. */
+  get isBeingSwept(): boolean {
+    return this.#sweeps > 0;
+  }
+
   /** Begins a search through all rows that are marked as ahead. It ends with a call of what is returned. */
   beginSweep(): (isAnyAhead: boolean) => void {
     this.#sweeps++;

@@ -738,10 +738,7 @@ export class Replicator {
     if (this.catchUp.sessions.size === 0 && view.isNewcomer(replica.partition, self.number))
       this.moves.lookSoon();
     this.#receiver.retryBuffered(replica);
-    replica.aheadRows.sweep(
-      (actor) => this.#views.isPast(actor),
-      () => undefined,
-    );
+    this.stability.sweepAfterCatchUp(replica);
     const adopted = replica.clock.copy();
     this.#environment.commit.whenDurable(() => {
       if (!replica.isHeld) return;

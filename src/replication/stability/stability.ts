@@ -23,6 +23,7 @@ import type { RowKey } from "../../codec/index.js";
 import type { AheadReport, PartitionReplica } from "../../replica/index.js";
 import { ORPHANED_MAX } from "../../replica/index.js";
 import { knob } from "../../runtime/index.js";
+import { Semaphore } from "../bounds.js";
 import type { DeltaSender } from "../deltas/sender.js";
 import type { Environment } from "../environment.js";
 import { Blockers } from "./blockers.js";
@@ -86,6 +87,8 @@ export class Stability {
   readonly #purgeAtMs = new Map<number, number>();
   /** The first one runs. */
   readonly #purges: (() => void)[] = [];
+  /** One at a time. The catch-ups of many partitions end together, and clients would wait for a page of each in every turn. */
+  readonly #longSweeps: Semaphore;
 
   constructor(environment: Environment, views: Views, statements: Statements, deltaSender: DeltaSender) {
     this.#environment = environment;
@@ -93,6 +96,7 @@ export class Stability {
     this.#statements = statements;
     this.#reached = new ReachedStatements(environment.links, views);
     this.#deltaSender = deltaSender;
+    this.#longSweeps = new Semaphore(1, (task) => environment.timers.endOfTurn(task));
     this.#waitedFor = new Blockers(environment.clock);
   }
 
@@ -174,14 +178,24 @@ export class Stability {
     if (isGoingOn || (examination !== undefined && !replica.rows.mayBeAhead)) return this.#conclude(replica);
     const view = this.#views.version;
     this.#busy.add(partition);
-    replica.aheadRows.sweep(
+    this.#sweep(replica, (report) => {
+      this.#busy.delete(partition);
+      if (report === undefined || view !== this.#views.version) return;
+      this.#examinations.set(partition, { view, report, toAnnounce: [...report.orphaned] });
+      this.#conclude(replica);
+    });
+  }
+
+  /** The clock has overtaken the rows that a catch-up has brought. They take less room once they are written without what was ahead. */
+  sweepAfterCatchUp(replica: PartitionReplica): void {
+    if (!replica.rows.isBeingSwept) this.#sweep(replica, () => undefined);
+  }
+
+  #sweep({ aheadRows }: PartitionReplica, done: (report: AheadReport | undefined) => void): void {
+    aheadRows.sweep(
       (actor) => this.#views.isPast(actor),
-      (report) => {
-        this.#busy.delete(partition);
-        if (report === undefined || view !== this.#views.version) return;
-        this.#examinations.set(partition, { view, report, toAnnounce: [...report.orphaned] });
-        this.#conclude(replica);
-      },
+      done,
+      (task) => this.#longSweeps.run(task),
     );
   }
 

@@ -255,6 +255,42 @@ export const GUARDING: readonly Mutant[] = [
     ],
   },
   {
+    name: "backlog-crowds-out-clients",
+    rule: "7",
+    why: "a page costs little more than its turn",
+    edits: [
+      {
+        file: "src/replication/catch-up/throttle.ts",
+        find: "const LONGER_FOR_CLIENTS = 2.5;",
+        replace: "const LONGER_FOR_CLIENTS = 1;",
+      },
+    ],
+  },
+  {
+    name: "backlog-rests-while-a-write-waits",
+    rule: "7",
+    why: "clients do not wait for a catch-up",
+    edits: [
+      {
+        file: "src/replication/catch-up/catch-up.ts",
+        find: "=== false) this.#intake.hurry();",
+        replace: "=== false) return;",
+      },
+    ],
+  },
+  {
+    name: "all-partitions-sweep-at-once",
+    rule: "7",
+    why: "few partitions end their catch-ups together",
+    edits: [
+      {
+        file: "src/replication/stability/stability.ts",
+        find: "(task) => this.#longSweeps.run(task),",
+        replace: "(task) => task(() => undefined),",
+      },
+    ],
+  },
+  {
     name: "pages-never-grow",
     rule: "7",
     why: "a distant replica catches up although more is written than one usual page a round trip",

@@ -97,6 +97,59 @@ function upTo(counter: number, actor = PRESENT): VersionVector {
   return VersionVector.from([[actor, counter]]);
 }
 
+describe("rows that catch-ups have brought ahead of the clock", () => {
+  const [PARTITIONS, ROWS] = [8, 300];
+
+  /** The clocks have just overtaken the rows. */
+  function caughtUp() {
+    const { member, stability } = stabilityOf(PARTITIONS);
+    const replicas = [...member.replicas.values()];
+    for (const replica of replicas)
+      for (let counter = 1; counter <= ROWS; counter++) writeAhead(replica, PRESENT, counter, `k${counter}`);
+    member.runFor(100);
+    for (const replica of replicas) replica.adopt(upTo(ROWS), undefined);
+    return { member, replicas, stability };
+  }
+
+  it("are written again a page at a time, however many partitions have caught up together", () => {
+    const { member, replicas, stability } = caughtUp();
+    const { commit } = member.environment;
+    const batches: number[] = [];
+    for (const { rows } of replicas) {
+      const strip = rows.stripAhead.bind(rows);
+      rows.stripAhead = (rowKey) => {
+        batches.push(commit.fillingBatch);
+        return strip(rowKey);
+      };
+    }
+    for (const replica of replicas) stability.sweepAfterCatchUp(replica);
+    member.runFor(2_000);
+    const sizes = [...Map.groupBy(batches, (batch) => batch).values()].map(({ length }) => length);
+    expect(batches).toHaveLength(PARTITIONS * ROWS);
+    expect(Math.max(...sizes)).toBeLessThan(2 * ROWS);
+    expect(replicas.filter(({ rows }) => rows.mayBeAhead)).toEqual([]);
+  });
+
+  it("do not queue one sweep for each catch-up of a partition", () => {
+    const { replicas, stability } = caughtUp();
+    const sweeps = replicas.map(({ aheadRows }) => vi.spyOn(aheadRows, "sweep"));
+    for (const replica of [...replicas, ...replicas]) stability.sweepAfterCatchUp(replica);
+    expect(sweeps.map(({ mock }) => mock.calls.length)).toEqual(Array(PARTITIONS).fill(1));
+  });
+
+  it("are still swept behind a partition that leaves the node meanwhile", () => {
+    const { member, replicas, stability } = caughtUp();
+    const [first, ...others] = replicas;
+    if (first === undefined) throw new Error("there is no replica");
+    const strip = vi.spyOn(first.rows, "stripAhead");
+    for (const replica of replicas) stability.sweepAfterCatchUp(replica);
+    member.world.time.runUntil(() => strip.mock.calls.length > 100, 2_000);
+    first.rows.giveUp();
+    member.runFor(2_000);
+    expect(others.filter(({ rows }) => rows.mayBeAhead)).toEqual([]);
+  });
+});
+
 describe("tombstones", () => {
   it("stay until a former replica has seen them, too, because it still hands its rows over", () => {
     const { counters, member, replica, round } = stabilityOf();
