@@ -11,7 +11,7 @@
 import { type RowKey, readTypeOfRow } from "../../codec/index.js";
 import { DataType } from "../../crdt/index.js";
 import { isUnfilled, type PartitionReplica, rowBytes } from "../../replica/index.js";
-import { knob, type Timer } from "../../runtime/index.js";
+import type { Timer } from "../../runtime/index.js";
 import type { PeerClocks } from "../deltas/acks.js";
 import type { DeltaSender } from "../deltas/sender.js";
 import type { Environment } from "../environment.js";
@@ -115,7 +115,7 @@ export class ExpiryReclaimer {
     this.#bytesLeft = TURN_BYTES;
     const newRows = due.reduce((sum, { rows }) => sum + rows.expirations.newRows, 0);
     for (const { rows } of this.#held()) rows.expirations.newRows = 0;
-    this.#next(queue, knob("reclaimed-rows", this.#pace.beginTurn(newRows)));
+    this.#next(queue, this.#pace.beginTurn(newRows));
   }
 
   #restsAfterPause(): boolean {

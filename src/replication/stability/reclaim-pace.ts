@@ -7,11 +7,13 @@
  * come faster than old ones are removed, because the disk would fill up.
  */
 import type { Delta } from "../../codec/index.js";
+import { knob } from "../../runtime/index.js";
 import type { PeerClocks } from "../deltas/acks.js";
 import type { Environment } from "../environment.js";
 
 const ROWS_LEAST = 100;
-const ROWS_MOST = 800;
+/** The highest pace is so many times the lowest. */
+const SPEEDUP_MAX = 8;
 /**
  * While the node serves clients, a turn should take at most this long. Turns begin 100 ms apart, and the node needs most of that for other
  * things: its clients, the batch, the removals of its peers, and the tombstones.
@@ -19,8 +21,8 @@ const ROWS_MOST = 800;
 const TURN_BUDGET_MS = 10;
 /** So many rows are removed for each new one, up to the highest pace, so that the backlog does not grow. */
 const REMOVALS_PER_NEW_ROW = 1.25;
-/** A burst of new rows keeps the pace up for ten turns at most. */
-const OWED_ROWS_MAX = 10 * ROWS_MOST;
+/** A burst of new rows keeps the pace up for so many turns at most. */
+const OWED_TURNS_MAX = 10;
 
 type PaceEnvironment = Pick<Environment, "clock" | "live" | "liveness" | "replicaPeers">;
 
@@ -29,7 +31,7 @@ export class ReclaimPace {
   readonly #peerClocks: Pick<PeerClocks, "get">;
   /** By partition, the last removal of the last turn. */
   readonly #removals = new Map<number, Delta>();
-  #rows = ROWS_LEAST;
+  #rows = 0;
   #areRowsLeft = false;
   #begunAtMs = 0;
   #tookMs = 0;
@@ -46,11 +48,13 @@ export class ReclaimPace {
    * @param newRows how many expiring rows were added since the last turn, in the partitions that are due now
    */
   beginTurn(newRows: number): number {
+    const least = knob("reclaimed-rows", ROWS_LEAST);
+    const most = SPEEDUP_MAX * least;
     const owedRows = this.#owedRows + REMOVALS_PER_NEW_ROW * newRows - this.#rows;
-    this.#owedRows = this.#areRowsLeft ? Math.max(0, Math.min(OWED_ROWS_MAX, owedRows)) : 0;
-    if (!this.#areRowsLeft) this.#rows = ROWS_LEAST;
-    else if (this.#owedRows > 0 || this.#hasKeptUp()) this.#rows = Math.min(ROWS_MOST, 2 * this.#rows);
-    else this.#rows = Math.max(ROWS_LEAST, this.#rows / 2);
+    this.#owedRows = this.#areRowsLeft ? Math.max(0, Math.min(OWED_TURNS_MAX * most, owedRows)) : 0;
+    if (!this.#areRowsLeft) this.#rows = least;
+    else if (this.#owedRows > 0 || this.#hasKeptUp()) this.#rows = Math.min(most, 2 * this.#rows);
+    else this.#rows = Math.max(least, this.#rows / 2);
     this.#removals.clear();
     this.#begunAtMs = this.#environment.clock.monotonicMs();
     return this.#rows;
