@@ -1,9 +1,6 @@
 /** Whether the nodes of a cluster hold the same data. */
 import type { ClusterSession } from "./session.js";
 
-/** Digests of a node's data are a scan of it. */
-export const DIGEST_TIMEOUT_MS = 20_000;
-
 type OperatedNodes = Pick<ClusterSession, "nodes" | "signal">;
 
 /** As far as the nodes know, which is cheap to ask: digests that cannot be equal yet would only cost them time. */
@@ -12,10 +9,9 @@ export async function isNothingMissing({ nodes, signal }: OperatedNodes): Promis
   return reports.every(({ peers }) => peers.every((peer) => peer.dotsMissing === 0));
 }
 
-/** Whether each partition is the same on all nodes that hold it. */
+/** Whether each partition is the same on all nodes that hold it. A digest reads all rows, so it has no deadline while it makes progress. */
 export async function isAllEqual({ nodes, signal }: OperatedNodes): Promise<boolean> {
-  const options = { timeoutMs: DIGEST_TIMEOUT_MS, signal };
-  const reports = await Promise.all(nodes.map(({ admin }) => admin.digest(options)));
+  const reports = await Promise.all(nodes.map(({ admin }) => admin.digest({ signal })));
   const digests = new Map<string, string>();
   for (const { partitions } of reports)
     for (const [partition, digest] of Object.entries(partitions)) {

@@ -6,7 +6,6 @@ import type { LocalCluster } from "../../cluster/index.js";
 import { connectAdmin } from "../../src/client/index.js";
 
 const METRICS_TIMEOUT_MS = 5_000;
-const DIGEST_TIMEOUT_MS = 20_000;
 const POLL_MS = 100;
 
 /** The bytes that each node has sent to its peers since it started. Undefined for a node that does not answer. */
@@ -72,7 +71,7 @@ export async function converges(
   try {
     while (performance.now() < byMs && !signal.aborted) {
       const looks = await Promise.allSettled(
-        admins.map((admin) => admin.digest({ summaryOnly: true, timeoutMs: DIGEST_TIMEOUT_MS, signal })),
+        admins.map((admin) => admin.digest({ summaryOnly: true, signal })),
       );
       const digests = looks.map((look) => (look.status === "fulfilled" ? look.value.all : undefined));
       if (digests.every((digest) => digest !== undefined && digest === digests[0])) return true;

@@ -1,6 +1,6 @@
 /** Heals the cut, times how long the nodes take to hold equal data, and reads what became of the conflicts. */
 
-import { DIGEST_TIMEOUT_MS, isNothingMissing } from "../convergence.js";
+import { isNothingMissing } from "../convergence.js";
 import { pollUntil } from "../polling.js";
 import type { ClusterSession } from "../session.js";
 import { type Check, countCheck } from "./check.js";
@@ -16,6 +16,7 @@ import {
 } from "./resolution.js";
 
 const CONVERGENCE_TIMEOUT_MS = 45_000;
+const DIGEST_TIMEOUT_MS = 20_000;
 const RESOLUTION_TIMEOUT_MS = 15_000;
 
 export interface Convergence {
