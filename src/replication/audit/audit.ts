@@ -109,10 +109,12 @@ export class Audit {
     this.#differences.set(peer, now);
     const lacking = auditable.filter(({ sketch }) => sketch.urgentAudits > 0);
     const isUrgent = (replica: PartitionReplica): boolean => isForced || lacking.includes(replica);
+    // A partition that waits for its catch-up differs in the same way for minutes, and both nodes have enough to do.
+    const hasBacklog = this.#catchUp.isBusy || this.#catchUp.isServing(peer);
+    const isOverdue = ({ partition }: PartitionReplica): boolean =>
+      before.has(partition) || (leftOut.get(partition) ?? 0) >= LEFT_OUT_MAX;
     const isDue = (replica: PartitionReplica): boolean =>
-      isUrgent(replica) ||
-      before.has(replica.partition) ||
-      (leftOut.get(replica.partition) ?? 0) >= LEFT_OUT_MAX;
+      isUrgent(replica) || (!hasBacklog && isOverdue(replica));
     const lasting = (replica: PartitionReplica, differences: ReadonlySet<bigint>) => {
       const { partition } = replica;
       const known = before.get(partition);

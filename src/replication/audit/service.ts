@@ -39,7 +39,7 @@ const LOOKUPS_MAX = 4;
 const SEARCH_LASTS_MS = 5_000;
 
 /** What an audit has to know of the catch-ups of its node. */
-export type CatchUpState = Pick<CatchUp, "isBringing" | "isMidway">;
+export type CatchUpState = Pick<CatchUp, "isBringing" | "isBusy" | "isMidway" | "isServing">;
 
 /** A search of some partitions for rows by the hashes of their keys. */
 interface Search {

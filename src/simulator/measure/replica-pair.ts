@@ -161,7 +161,7 @@ export class ReplicaPair {
     const environment = this.#environment(self, runtime, store, replicas);
     const scrubber = new Scrubber(environment, NEVER_MS);
     const healers = {
-      catchUp: { isBringing: () => false, isMidway: () => false },
+      catchUp: { isBringing: () => false, isBusy: false, isMidway: () => false, isServing: () => false },
       rowRepair: new RowRepair(environment, NO_VIEWS, {
         isInDoubt: () => false,
         scrub: (partition) => scrubber.request(partition),

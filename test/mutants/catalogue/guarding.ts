@@ -363,6 +363,18 @@ export const GUARDING: readonly Mutant[] = [
     ],
   },
   {
+    name: "audit-compares-a-backlog",
+    rule: "14",
+    why: "a difference that lasts is no write on its way",
+    edits: [
+      {
+        file: "src/replication/audit/audit.ts",
+        find: "(!hasBacklog && isOverdue(replica))",
+        replace: "(hasBacklog !== undefined && isOverdue(replica))",
+      },
+    ],
+  },
+  {
     name: "lost-rows-are-not-urgent",
     rule: "14",
     why: "a replica whose disk has lost rows may wait until its partition is quiet",

@@ -15,7 +15,7 @@ import { AuditedPair, INTERVAL_MS, NOTHING_FOUND } from "./audited-pair.js";
 function auditOf(lab: Lab, number: number): Audit {
   const { environment } = lab.node(number);
   const healers = {
-    catchUp: { isMidway: () => false },
+    catchUp: { isMidway: () => false, isServing: () => false },
     rowRepair: { repair: () => false },
     votes: new DamageVotes(environment),
   };
@@ -206,7 +206,20 @@ describe.each(["ours", "theirs"] as const)("while a catch-up of %s is under way"
     expect(pair.run()).toMatchObject({ busy: [], repaired: 400 });
   });
 
+  it("a partition that waits for its turn is compared only once the backlog is gone", () => {
+    const pair = new AuditedPair();
+    pair.theirs.write(0, ["missed"]);
+    pair.withBacklog.add(pair[side]);
+    for (let round = 0; round < 8; round++) pair.run();
+    expect(new Set(pair.requests())).toEqual(new Set(["audit-request"]));
+    pair.withBacklog.clear();
+    pair.run();
+    expect(pair.requests()).toContain("audit-cells-request");
+  });
+
   it("an operator's repair compares all the same", () => {
-    expect(differingPair().run(true)).toMatchObject({ busy: [], repaired: 400 });
+    const pair = differingPair();
+    pair.withBacklog.add(pair[side]);
+    expect(pair.run(true)).toMatchObject({ busy: [], repaired: 400 });
   });
 });

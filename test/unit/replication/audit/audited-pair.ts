@@ -20,6 +20,8 @@ export class AuditedPair {
   readonly healed: RowKey[] = [];
   /** The nodes that are in the middle of a catch-up. */
   readonly catchingUp = new Set<ScriptedNode>();
+  /** The nodes that fetch a backlog from the other one, in whichever partitions. */
+  readonly withBacklog = new Set<ScriptedNode>();
   /** Is called when a message arrives, and returns what the receiver gets in its place. */
   tamper: (message: Message) => Message | undefined = (message) => message;
 
@@ -60,8 +62,16 @@ export class AuditedPair {
     const scrubber: Pick<Scrubber, "request"> = {
       request: (partition) => void this.scrubbed.push(partition),
     };
+    const { catchingUp, withBacklog } = this;
     const healers = {
-      catchUp: { isBringing: () => false, isMidway: () => this.catchingUp.has(node) },
+      catchUp: {
+        isBringing: () => false,
+        get isBusy() {
+          return withBacklog.has(node);
+        },
+        isMidway: () => catchingUp.has(node),
+        isServing: () => withBacklog.has(peer),
+      },
       rowRepair: rowRepair as RowRepair,
       votes: new DamageVotes(environment),
     };

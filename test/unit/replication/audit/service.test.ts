@@ -35,7 +35,12 @@ function serving() {
     { repair: (_replica, rowKey) => healed.push(rowKey) > 0 },
     new DamageVotes(environment),
   );
-  const service = new AuditService(environment, rows, { isBringing: () => false, isMidway: () => false });
+  const service = new AuditService(environment, rows, {
+    isBringing: () => false,
+    isBusy: false,
+    isMidway: () => false,
+    isServing: () => false,
+  });
   const ask = (request: AuditRequestMessage): void => {
     service.serve(2, request);
     node.settle();
