@@ -59,6 +59,7 @@ export async function standingFaults(cluster: LocalCluster): Promise<string[]> {
 /**
  * Whether the nodes of all regions reach the same data in time. The clusters must have as many nodes in a region as
  * copies.
+ * @param timeoutMs no further comparison begins after this time
  * @param signal ends the wait; the result is then false, because nobody knows
  */
 export async function converges(

@@ -81,28 +81,49 @@ describe("a long backlog", () => {
     expect(crossings(cluster, US, () => cluster.healAll())).toBeLessThan(2);
   });
 
-  it("is not taken for damage while replicas with equal clocks have different parts of it", () => {
-    const settings = { catchUpBytesPerSecond: 20_000, auditIntervalMs: 1_000 };
-    const cluster = SimulatedCluster.ready({
-      regions: ["eu", "us"],
-      nodesPerRegion: 3,
-      partitions: 1,
-      settings,
+  describe("is not taken for damage while replicas with equal clocks have different parts of it", () => {
+    const BACKLOG = 1_500;
+
+    /** us-1 has no link to the other region. */
+    function healing(): SimulatedCluster {
+      const settings = { catchUpBytesPerSecond: 20_000, auditIntervalMs: 1_000 };
+      const cluster = SimulatedCluster.ready({
+        regions: ["eu", "us"],
+        nodesPerRegion: 3,
+        partitions: 1,
+        settings,
+      });
+      onTestFinished(() => cluster.stopAll());
+      cluster.cutRegions("eu", "us");
+      cluster.runFor(6_000);
+      fill(cluster, BACKLOG, 1);
+      cluster.healAll();
+      for (const source of ["eu-1", "eu-2", "eu-3"]) cluster.cut("us-1", source);
+      return cluster;
+    }
+
+    function expectNoDamage(cluster: SimulatedCluster): void {
+      expect(cluster.counter("us-1", "audit_rounds")).toBeGreaterThan(2);
+      for (const counter of ["audit_mismatches", "rows_repaired"] as const)
+        expect(US.map((nodeId) => cluster.counter(nodeId, counter))).toEqual([0, 0, 0]);
+    }
+
+    it("until it has arrived", () => {
+      const cluster = healing();
+      cluster.waitUntil("it has arrived", () => cluster.counter("us-1", "catch_up_rows") >= BACKLOG, 120_000);
+      expectNoDamage(cluster);
     });
-    onTestFinished(() => cluster.stopAll());
-    cluster.cutRegions("eu", "us");
-    cluster.runFor(6_000);
-    fill(cluster, 1_000, 1);
-    cluster.healAll();
-    for (const source of ["eu-1", "eu-2", "eu-3"]) cluster.cut("us-1", source);
-    cluster.waitUntil(
-      "the backlog has arrived",
-      () => cluster.counter("us-1", "catch_up_rows") >= 1_000,
-      120_000,
-    );
-    expect(cluster.counter("us-1", "audit_rounds")).toBeGreaterThan(2);
-    for (const counter of ["audit_mismatches", "rows_repaired"] as const)
-      expect(US.map((nodeId) => cluster.counter(nodeId, counter))).toEqual([0, 0, 0]);
+
+    it("during a second cut", () => {
+      const cluster = healing();
+      const fetched = (): number[] =>
+        ["us-2", "us-3"].map((nodeId) => cluster.counter(nodeId, "catch_up_rows"));
+      cluster.waitUntil("two pages have arrived", () => Math.min(...fetched()) >= 512, 120_000);
+      cluster.cutRegions("eu", "us");
+      cluster.runFor(30_000);
+      expect(Math.max(...fetched())).toBeLessThan(BACKLOG);
+      expectNoDamage(cluster);
+    });
   });
 
   it("does not wait for a replica that stays cut off from its sources", () => {

@@ -168,9 +168,12 @@ export class CatchUp {
     return session?.source === peer && session.isBringing(rowKey);
   }
 
-  /** Whether a session of this partition has brought rows, and has more to bring. Until it ends, the clock does not tell which rows are here. */
+  /**
+   * Whether a catch-up of this partition has brought some of its pages, whether it runs or waits for a source. Until it ends, the clock does not
+   * tell which rows are here.
+   */
   isMidway(partition: number): boolean {
-    return (this.#sessions.get(partition)?.progress.rowsReceived ?? 0) > 0;
+    return this.#progressOf(partition)?.target !== undefined;
   }
 
   /** How many sessions this peer is the source of. */
@@ -260,7 +263,7 @@ export class CatchUp {
 
   /** A catch-up that is under way or interrupted goes on, but its source does not count as heard at its end. */
   outdate(partition: number): void {
-    const progress = this.#sessions.get(partition)?.progress ?? this.#kept.get(partition);
+    const progress = this.#progressOf(partition);
     if (progress !== undefined) progress.isOutdated = true;
   }
 
@@ -427,6 +430,10 @@ export class CatchUp {
       replica.rows.isCopying = false;
     }
     this.#environment.commit.put(catchUpKey(partition), undefined);
+  }
+
+  #progressOf(partition: number): Progress | undefined {
+    return this.#sessions.get(partition)?.progress ?? this.#kept.get(partition);
   }
 
   #resumable(replica: PartitionReplica, sourceClock: VersionVector): Progress {

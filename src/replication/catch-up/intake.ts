@@ -15,7 +15,7 @@ import { bytesOf, CatchUpThrottle } from "./throttle.js";
  * few rows, and live writes wait for it. With a rest for each, these writes would time out on a busy machine.
  */
 const WORK_MS_MIN = 2;
-/** A write that still waits sends its next reminder within this time. */
+/** A reminder counts for so long. A write that still waits has usually sent another one by then. */
 const HURRY_MS = 2_000;
 
 export class CatchUpIntake {

@@ -87,7 +87,10 @@ export class Stability {
   readonly #purgeAtMs = new Map<number, number>();
   /** The first one runs. */
   readonly #purges: (() => void)[] = [];
-  /** One at a time. The catch-ups of many partitions end together, and clients would wait for a page of each in every turn. */
+  /**
+   * Sweeps go beyond their first page one at a time. The catch-ups of many partitions end together, and clients would wait for a page of each
+   * in every turn.
+   */
   readonly #longSweeps: Semaphore;
 
   constructor(environment: Environment, views: Views, statements: Statements, deltaSender: DeltaSender) {

@@ -334,7 +334,7 @@ export const settingsSchema = z.strictObject({
     .boolean()
     .optional()
     .describe(
-      "Whether this node sends its data more slowly to a new or emptied node while its own clients get slow answers. Without that, such a node is filled several times as fast under load, and clients notice it more. The removal of expired values, and the catch-up after a cut between regions, give way to clients by this setting, too.",
+      "Whether this node sends its data more slowly to a new or emptied node while its own clients get slow answers. Without that, such a node is filled several times as fast under load, and clients notice it more. With it, a node that has clients also fetches a backlog more slowly, and lets the removal of expired values give way to them.",
     ),
   compress_between_regions: z
     .boolean()

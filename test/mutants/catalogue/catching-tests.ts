@@ -93,6 +93,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "backlog-rests-while-a-write-waits": { file: "test/unit/replication/catch-up/pace.test.ts" },
   "all-partitions-sweep-at-once": { file: "test/unit/replication/stability/stability.test.ts" },
   "audit-compares-a-backlog": { file: "test/unit/replication/audit/audit.test.ts" },
+  "audit-compares-an-interrupted-catch-up": { file: "test/simulation/slow-lines.test.ts" },
   "pages-never-grow": { file: "test/simulation/busy-partitions.test.ts" },
   "lagging-replica-never-purges": { file: "test/simulation/busy-partitions.test.ts" },
   "reclaimer-blamed-for-old-times": { file: "test/simulation/busy-partitions.test.ts" },

@@ -357,8 +357,20 @@ export const GUARDING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/catch-up/catch-up.ts",
-        find: "return (this.#sessions.get(partition)?.progress.rowsReceived ?? 0) > 0;",
+        find: "return this.#progressOf(partition)?.target !== undefined;",
         replace: "return partition < 0;",
+      },
+    ],
+  },
+  {
+    name: "audit-compares-an-interrupted-catch-up",
+    rule: "14",
+    why: "a catch-up that has lost its source has left no rows",
+    edits: [
+      {
+        file: "src/replication/catch-up/catch-up.ts",
+        find: "return this.#progressOf(partition)?.target !== undefined;",
+        replace: "return this.#sessions.get(partition)?.progress.target !== undefined;",
       },
     ],
   },
