@@ -216,8 +216,8 @@ export const DOUBTING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/catch-up/catch-up.ts",
-        find: "?.progress ?? this.#kept.get(partition);\n    if (progress !== undefined) progress.isO",
-        replace: "?.progress;\n    if (progress !== undefined) progress.isO",
+        find: "const progress = this.#progressOf(partition);",
+        replace: "const progress = this.#sessions.get(partition)?.progress;",
       },
     ],
   },
