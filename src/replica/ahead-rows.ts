@@ -42,6 +42,15 @@ export interface AheadReport {
 /** Runs a task when it is its turn. The task calls `leave` at its end. */
 type Queue = (task: (leave: () => void) => void) => void;
 
+/** One page of a sweep. It ends with a call of either `next` or `done`. */
+interface Page {
+  readonly afterRow: RowKey | undefined;
+  readonly limit: number;
+  /** More rows follow behind this one. */
+  readonly next: (lastRow: RowKey | undefined) => void;
+  readonly done: (isComplete: boolean) => void;
+}
+
 interface Sweep {
   readonly orphans: VersionVector;
   readonly announced: VersionVector;
@@ -86,17 +95,21 @@ export class AheadRows {
     };
     const limit = knob("ahead-page-rows", PAGE_ROWS);
     const goOn = (afterRow: RowKey | undefined, leave: () => void): void =>
-      this.#sweepPage(sweep, isPast, { afterRow, limit }, (step) => {
-        if (typeof step === "object") return goOn(step.afterRow, leave);
-        finish(step);
-        this.#commit.whenDurable(leave);
+      this.#sweepPage(sweep, isPast, {
+        afterRow,
+        limit,
+        next: (lastRow) => goOn(lastRow, leave),
+        done: (isComplete) => {
+          finish(isComplete);
+          this.#commit.whenDurable(leave);
+        },
       });
-    this.#sweepPage(
-      sweep,
-      isPast,
-      { afterRow: undefined, limit: Math.min(limit, FIRST_PAGE_ROWS) },
-      (step) => (typeof step === "object" ? queue((leave) => goOn(step.afterRow, leave)) : finish(step)),
-    );
+    this.#sweepPage(sweep, isPast, {
+      afterRow: undefined,
+      limit: Math.min(limit, FIRST_PAGE_ROWS),
+      next: (lastRow) => queue((leave) => goOn(lastRow, leave)),
+      done: finish,
+    });
   }
 
   /**
@@ -125,13 +138,7 @@ export class AheadRows {
     this.#commit.put(key, record);
   }
 
-  /** `done` is told where the next page begins, or whether the sweep is complete if there is none. */
-  #sweepPage(
-    sweep: Sweep,
-    isPast: (actor: Actor) => boolean,
-    { afterRow, limit }: { readonly afterRow: RowKey | undefined; readonly limit: number },
-    done: (step: { readonly afterRow: RowKey | undefined } | boolean) => void,
-  ): void {
+  #sweepPage(sweep: Sweep, isPast: (actor: Actor) => boolean, { afterRow, done, limit, next }: Page): void {
     this.#commit.scanKeys(aheadRange(this.#partition, afterRow), limit, "pending", (error, keys) => {
       if (error !== undefined || this.#rows.isFrozen) return done(false);
       let bytes = 0;
@@ -145,7 +152,7 @@ export class AheadRows {
       }
       if (taken.length === keys.length && keys.length < limit) return done(true);
       // Without the wait, a slow disk would let all rows of the partition pile up in memory.
-      this.#commit.whenDurable(() => done({ afterRow: taken.at(-1) }));
+      this.#commit.whenDurable(() => next(taken.at(-1)));
     });
   }
 

@@ -108,7 +108,7 @@ export class RowStore {
 
   /** Whether some row may be ahead of the clock. Nobody can tell before a search has ended. */
   get mayBeAhead(): boolean {
-    return this.#mayBeAhead || this.#sweeps > 0;
+    return this.#mayBeAhead || this.isBeingSwept;
   }
 
   set mayBeAhead(mayBe: boolean) {
