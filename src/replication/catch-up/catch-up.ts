@@ -325,7 +325,7 @@ export class CatchUp {
     this.#intake.add(from, page);
   }
 
-  /** A write waits for this replica. If the replica lacks its dot, it waits for a catch-up. */
+  /** A write waits for this replica. If the replica lacks the write's dot, the catch-up that brings it rests less. */
   remind({ actor, counter, partition }: AckEntry): void {
     if (this.#environment.replica(partition)?.clock.covers(actor, counter) === false) this.#intake.hurry();
   }

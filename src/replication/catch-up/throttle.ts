@@ -10,7 +10,7 @@ import { ByteBudget } from "./byte-budget.js";
 /** Beside live writes, the node rests so many times as long as a page took, and leaves as much of the budget. */
 const REST_BESIDE_LIVE = 3;
 /**
- * The rest is so many times as long for the node's own clients. Merged rows cost about three times as much again outside their page: they are
+ * A node with clients of its own multiplies its rest by this. To merge a page is only about a quarter of what its rows cost: they are also
  * decoded, stored, and written once more when the clock has reached them. That work fills the usual rest, and clients would find the node always busy.
  */
 const LONGER_FOR_CLIENTS = 2.5;
