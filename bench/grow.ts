@@ -9,11 +9,11 @@ import { setTimeout as delay } from "node:timers/promises";
 import { Level } from "level";
 import { type LocalCluster, startCluster } from "../cluster/index.js";
 import { type AtollClient, connect, connectAdmin } from "../src/client/index.js";
-import { VALUE_BYTES } from "./ceilings/index.js";
 import { benchmark, calledWith, parseWords, wholeNumber } from "./command-line.js";
-import { fillRows, keyOf } from "./fill-rows.js";
+import { fillRows } from "./fill-rows.js";
 import { peerBytes } from "./geo/index.js";
 import { runBenchmark, unlessAborted } from "./interruption.js";
+import { readsAndUpdates, SteadyLoad } from "./steady-load.js";
 
 const COMMAND = benchmark(
   "bench:grow",
@@ -40,59 +40,6 @@ const FILLED_WITHIN_MS = 3_600_000;
 
 function line(what: string, figure: string): void {
   process.stdout.write(`${what.padEnd(44)} ${figure}\n`);
-}
-
-/** Half reads, half updates, at a steady rate, whether the nodes keep up or not. */
-class Load {
-  readonly #db: AtollClient;
-  readonly #underWay = new Set<Promise<void>>();
-  readonly #timer: NodeJS.Timeout;
-  #latenciesMs: number[] = [];
-  #failures = 0;
-
-  constructor(db: AtollClient) {
-    this.#db = db;
-    const startedAtMs = performance.now();
-    let begun = 0;
-    this.#timer = setInterval(() => {
-      const due = ((performance.now() - startedAtMs) * RATE) / 1_000;
-      for (; begun < due; begun += 1) this.#begin(begun);
-    }, 1);
-  }
-
-  /** The 99th percentile of what has ended since the last call, in milliseconds, and how many have failed. */
-  take(): { readonly p99Ms: number; readonly count: number; readonly failures: number } {
-    const sorted = this.#latenciesMs.sort((one, other) => one - other);
-    const taken = {
-      p99Ms: sorted[Math.floor(sorted.length * 0.99)] ?? Number.NaN,
-      count: sorted.length,
-      failures: this.#failures,
-    };
-    this.#latenciesMs = [];
-    this.#failures = 0;
-    return taken;
-  }
-
-  async stop(): Promise<void> {
-    clearInterval(this.#timer);
-    await Promise.all(this.#underWay);
-  }
-
-  #begin(count: number): void {
-    const bucket = this.#db.register<Uint8Array>(BUCKET);
-    const key = keyOf(Math.floor(Math.random() * ROWS));
-    const startedAtMs = performance.now();
-    const call: Promise<unknown> =
-      count % 2 === 0 ? bucket.get(key) : bucket.put(key, Buffer.alloc(VALUE_BYTES, 0x62));
-    const over = call.then(
-      () => void this.#latenciesMs.push(performance.now() - startedAtMs),
-      () => {
-        this.#failures += 1;
-      },
-    );
-    this.#underWay.add(over);
-    void over.then(() => this.#underWay.delete(over));
-  }
 }
 
 /** Gives a node its data. It calls `onStarted` when the process of that node runs, because its start takes the cores that all share. */
@@ -226,28 +173,24 @@ async function measureLoaded(
   what: string,
   filling: Filling,
 ): Promise<void> {
-  const load = new Load(db);
-  try {
-    await delay(WARM_UP_MS);
-    load.take();
-    await delay(BEFORE_MS);
-    const before = load.take();
-    let failures = before.failures;
-    const { seconds, text } = await timed(cluster, filling, () => {
-      failures += load.take().failures;
-    });
-    const during = load.take();
-    line(`${what}, with ${RATE} operations a second`, text);
-    line(
-      "  operations a second during ÷ before",
-      ratio(during.count / seconds, (before.count * 1_000) / BEFORE_MS),
-    );
-    line("  p99 before, and during", `${before.p99Ms.toFixed(1)} ms, ${during.p99Ms.toFixed(1)} ms`);
-    line("  p99 during ÷ before", ratio(during.p99Ms, before.p99Ms));
-    line("  failed operations", String(failures + during.failures));
-  } finally {
-    await load.stop();
-  }
+  await using load = new SteadyLoad(RATE, readsAndUpdates(db, BUCKET, ROWS));
+  await delay(WARM_UP_MS);
+  load.take();
+  await delay(BEFORE_MS);
+  const before = load.take();
+  let failures = before.failures;
+  const { seconds, text } = await timed(cluster, filling, () => {
+    failures += load.take().failures;
+  });
+  const during = load.take();
+  line(`${what}, with ${RATE} operations a second`, text);
+  line(
+    "  operations a second during ÷ before",
+    ratio(during.count / seconds, (before.count * 1_000) / BEFORE_MS),
+  );
+  line("  p99 before, and during", `${before.p99Ms.toFixed(1)} ms, ${during.p99Ms.toFixed(1)} ms`);
+  line("  p99 during ÷ before", ratio(during.p99Ms, before.p99Ms));
+  line("  failed operations", String(failures + during.failures));
 }
 
 async function measure(cluster: LocalCluster): Promise<void> {

@@ -2,6 +2,6 @@
  * Measures what matters only for stores in several regions: lag, staleness, the effects of faults, and bytes between
  * regions.
  */
-export { countsOf, peerBytes } from "./cluster-figures.js";
+export { converges, countsOf, peerBytes } from "./cluster-figures.js";
 export { checkFault, type Fault, faultText, parseFault } from "./fault-schedule.js";
 export { Observation } from "./observation.js";
