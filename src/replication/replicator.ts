@@ -632,7 +632,7 @@ export class Replicator {
         return;
       case "reminder":
         if (message.counter === 0) return this.#clockGossip.repeat(from, message.partition);
-        this.catchUp.remind(message);
+        this.catchUp.awaited.remind(message);
         return this.#receiver.remind(message);
       case "clock":
         return this.#takeClock(from, message);

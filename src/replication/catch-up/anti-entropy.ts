@@ -254,12 +254,15 @@ export class AntiEntropy {
   }
 
   /**
-   * A catch-up from this source is complete. All peers get the new clock in the next round.
+   * A catch-up from this source is complete. All peers get the new clock in the next round. If a write has waited for it, they get it
+   * at once: the write may need a neighbour, too, which can then fetch from here instead of from another region.
    *
    * @param isAllOfSource false: another source had begun it, and this one has more. Until that is here, too, it is not heard.
    */
   adopted(replica: PartitionReplica, source: number, isAllOfSource: boolean): void {
     this.#backlog.noteFetched(replica.partition, source);
+    if (this.#catchUp.awaited.has(replica.partition))
+      this.#environment.commit.whenDurable(() => this.#tell([replica.partition]));
     if (isAllOfSource)
       this.#markHeard(
         replica,
@@ -440,7 +443,7 @@ export class AntiEntropy {
       return;
     }
     const isRemote = !this.#environment.replicaPeers(replica.partition).local.includes(source);
-    if (isRemote && this.#backlog.defer(replica)) return;
+    if (isRemote && !this.#catchUp.awaited.has(replica.partition) && this.#backlog.defer(replica)) return;
     if (this.#mayStandIn(replica, source, clock)) this.#catchUp.leaveSilentSource(replica.partition, clock);
     if (this.#catchUp.isFullFor(replica)) this.#waitingLike(replica).add(replica.partition);
     else this.#catchUp.start(replica, source, clock);

@@ -7,7 +7,7 @@
  * its rows to the next one (`CopyAttempts`).
  */
 import type { VersionVector } from "../../causality/index.js";
-import type { AckEntry, CatchUpPage, CatchUpRequest, RowKey } from "../../codec/index.js";
+import type { CatchUpPage, CatchUpRequest, RowKey } from "../../codec/index.js";
 import { aboveFloor, FullSync, isUnfilled, type PartitionReplica } from "../../replica/index.js";
 import { knob } from "../../runtime/index.js";
 import type { Fill } from "../bounds.js";
@@ -15,6 +15,7 @@ import type { Environment } from "../environment.js";
 import type { LogReaders } from "../hints/log-readers.js";
 import { hasMissedHeartbeat } from "../missed-heartbeat.js";
 import type { ReplicationSettings } from "../replication-settings.js";
+import { AwaitedPartitions } from "./awaited-partitions.js";
 import { CopyAttempts } from "./copy-attempts.js";
 import { CatchUpIntake } from "./intake.js";
 import { type CatchUpReport, notBrought, type Progress, progressFrom, reportOf } from "./progress.js";
@@ -28,6 +29,10 @@ const SESSIONS_MAX = 32;
  * nothing later of its actor. Without these sessions, it would wait until all new partitions of the node are filled.
  */
 const SERVING_PART = 1 / 4;
+/** Beyond the usual sessions, this part of their number is there for partitions that writes wait for. */
+const AWAITED_PART = 1 / 4;
+/** After the first one, their pages are so many times as large as usual, because a session gets one page a round trip. */
+const AWAITED_PAGE_SCALE = 4;
 /** So many partitions at a time move to this node at a bounded pace. More would be no faster, and hold up other replicas for days. */
 const BOUNDED_MAX = 4;
 /** More sessions than this at once mean that much is missing, beyond the usual gaps of live traffic. */
@@ -46,6 +51,7 @@ interface CatchUpHooks extends SenderHooks {
 }
 
 export class CatchUp {
+  readonly awaited: AwaitedPartitions;
   readonly #environment: Environment;
   readonly #hooks: CatchUpHooks;
   readonly #sessions = new Map<number, CatchUpSession>();
@@ -59,9 +65,7 @@ export class CatchUp {
   readonly #owner: SessionOwner = {
     hasSentPages: (source, sinceMs) => (this.#heardAtMs.get(source) ?? 0) > sinceMs,
     pauseBefore: (session) => this.#pauseBefore(session),
-    // Together, larger pages take no more of the link and of memory than the usual ones of all sessions.
-    pageScale: (wanted) =>
-      Math.min(Math.max(wanted, this.#intake.pageScale), Math.floor(SESSIONS_MAX / this.#sessions.size)),
+    pageScale: (session, wanted) => this.#pageScale(session, wanted),
     suspend: (session) => this.#suspend(session),
     refused: (session) => this.#refused(session),
     copiedFurther: ({ replica }) => this.#copies.gotFurther(replica.partition),
@@ -79,10 +83,14 @@ export class CatchUp {
   ) {
     this.#environment = environment;
     this.#hooks = hooks;
+    this.awaited = new AwaitedPartitions(environment);
     this.#copies = new CopyAttempts(environment, hooks);
     this.#sender = new CatchUpSender(environment, hooks, settings.catchUpPageBytes);
-    this.#intake = new CatchUpIntake(environment, settings.catchUpBytesPerSecond, (from, page) =>
-      this.#takeArrived(from, page),
+    this.#intake = new CatchUpIntake(
+      environment,
+      settings.catchUpBytesPerSecond,
+      this.awaited,
+      (from, page) => this.#takeArrived(from, page),
     );
   }
 
@@ -92,7 +100,7 @@ export class CatchUp {
   }
 
   get sessions(): Fill {
-    return { size: this.#sessions.size, max: knob("catch-up-sessions", SESSIONS_MAX) };
+    return { size: this.#sessions.size, max: withAwaited(knob("catch-up-sessions", SESSIONS_MAX)) };
   }
 
   /** Goes on where the process before this one ended, as far as its clock is still there. */
@@ -151,6 +159,7 @@ export class CatchUp {
     // The last page of a session does not wait for the disk, so one session after the other would fill the memory.
     if (this.#environment.commit.isBehind) return true;
     const most = knob("catch-up-sessions", SESSIONS_MAX);
+    if (doubt === undefined && this.awaited.has(partition)) return this.#sessions.size >= withAwaited(most);
     if (doubt === undefined || this.#sessions.size >= most) return this.#sessions.size >= most;
     const inDoubt = [...this.#sessions.values()].filter(({ replica }) => replica.doubt !== undefined);
     const isBounded = (of: number): boolean => this.#intake.isBounded(of);
@@ -325,11 +334,6 @@ export class CatchUp {
     this.#intake.add(from, page);
   }
 
-  /** A write waits for this replica. If the replica lacks the write's dot, the catch-up that brings it rests less. */
-  remind({ actor, counter, partition }: AckEntry): void {
-    if (this.#environment.replica(partition)?.clock.covers(actor, counter) === false) this.#intake.hurry();
-  }
-
   #noteFilling(atMs: number): void {
     this.#fillsUntilMs = Math.max(this.#fillsUntilMs, atMs + FILLING_FOR_MS);
   }
@@ -380,6 +384,17 @@ export class CatchUp {
     if (!this.#intake.isBounded(partition)) this.#busyAtMs = endMs;
     if (isUnfilled(doubt)) this.#noteFilling(endMs);
     return pauseMs;
+  }
+
+  /** Together, larger pages take no more of the link and of memory than the usual ones of all sessions. Those that writes wait for take as much again. */
+  #pageScale({ progress, replica }: CatchUpSession, wanted: number): number {
+    const usual = Math.min(
+      Math.max(wanted, this.#intake.pageScale),
+      Math.floor(SESSIONS_MAX / this.#sessions.size),
+    );
+    if (progress.target === undefined || !this.awaited.has(replica.partition)) return usual;
+    const awaited = [...this.#sessions.keys()].filter((partition) => this.awaited.has(partition));
+    return Math.max(usual, Math.min(AWAITED_PAGE_SCALE, Math.floor(SESSIONS_MAX / awaited.length)));
   }
 
   #refused(session: CatchUpSession): void {
@@ -444,6 +459,10 @@ export class CatchUp {
     if (kept !== undefined) this.#drop(replica.partition);
     return progressFrom(replica.clock);
   }
+}
+
+function withAwaited(sessions: number): number {
+  return sessions + Math.ceil(sessions * AWAITED_PART);
 }
 
 /**

@@ -2,11 +2,12 @@
  * Queues the catch-up pages that have arrived, and takes them one by one. Taking the pages of all sessions at once would
  * block every live request for half a second. While live writes arrive, the node rests for longer than the pages before
  * the rest took, so that live requests get most of this node's time. It rests longer still while it has clients of its own, as after
- * a cut between regions, unless a write waits for the catch-up.
+ * a cut between regions. A page that a write waits for goes first, and the longer rest is not begun while such a page is in the queue.
  */
 import type { CatchUpPage } from "../../codec/index.js";
 import type { Timer } from "../../runtime/index.js";
 import type { Environment } from "../environment.js";
+import type { AwaitedPartitions } from "./awaited-partitions.js";
 import { MovePace } from "./move-pace.js";
 import { bytesOf, CatchUpThrottle } from "./throttle.js";
 
@@ -15,13 +16,12 @@ import { bytesOf, CatchUpThrottle } from "./throttle.js";
  * few rows, and live writes wait for it. With a rest for each, these writes would time out on a busy machine.
  */
 const WORK_MS_MIN = 2;
-/** A reminder counts for so long. A write that still waits has usually sent another one by then. */
-const HURRY_MS = 2_000;
 
 export class CatchUpIntake {
   readonly #environment: Environment;
   readonly #throttle: CatchUpThrottle;
   readonly #moves: MovePace;
+  readonly #awaited: Pick<AwaitedPartitions, "has">;
   readonly #take: (from: number, page: CatchUpPage) => void;
   /** Pages that wait: one for each session at most, and those of sessions that have ended. */
   readonly #arrived: { readonly from: number; readonly page: CatchUpPage }[] = [];
@@ -30,17 +30,18 @@ export class CatchUpIntake {
   #workedMs = 0;
   /** How much later than planned the last rest ended. */
   #lateMs = 0;
-  #hurriesUntilMs = Number.NEGATIVE_INFINITY;
   #pause: Timer | undefined;
 
   constructor(
     environment: Environment,
     bytesPerSecond: number,
+    awaited: Pick<AwaitedPartitions, "has">,
     take: (from: number, page: CatchUpPage) => void,
   ) {
     this.#environment = environment;
     this.#throttle = new CatchUpThrottle(bytesPerSecond);
     this.#moves = new MovePace(environment);
+    this.#awaited = awaited;
     this.#take = take;
   }
 
@@ -65,11 +66,6 @@ export class CatchUpIntake {
     this.#throttle.noteMissing(missing);
   }
 
-  /** A write waits for a catch-up of this node. */
-  hurry(): void {
-    this.#hurriesUntilMs = this.#environment.clock.monotonicMs() + HURRY_MS;
-  }
-
   add(from: number, page: CatchUpPage): void {
     const nowMs = this.#environment.clock.monotonicMs();
     this.#noteLive(nowMs);
@@ -90,6 +86,11 @@ export class CatchUpIntake {
     this.#throttle.noteLive(nowMs, counters.get("deltas_received") + counters.get("writes_coordinated"));
   }
 
+  /** The place of the first page that a write waits for, or -1. */
+  get #firstAwaited(): number {
+    return this.#arrived.findIndex(({ page }) => this.#awaited.has(page.partition));
+  }
+
   #takeSoon(): void {
     if (this.#isDue) return;
     this.#isDue = true;
@@ -98,7 +99,7 @@ export class CatchUpIntake {
 
   #takeNext(): void {
     const { clock, live, timers } = this.#environment;
-    const next = this.#arrived.shift();
+    const [next] = this.#arrived.splice(Math.max(0, this.#firstAwaited), 1);
     this.#isDue = false;
     if (next === undefined) return;
     const startMs = clock.monotonicMs();
@@ -108,7 +109,7 @@ export class CatchUpIntake {
     this.#workedMs += endMs - startMs;
     if (this.#workedMs < WORK_MS_MIN) return this.#takeSoon();
     // The source of a copy sets its pace.
-    const favoursClients = live.isPresent && next.page.body.kind !== "copy" && endMs >= this.#hurriesUntilMs;
+    const favoursClients = live.isPresent && next.page.body.kind !== "copy" && this.#firstAwaited < 0;
     const restMs = this.#throttle.restAfter(endMs, this.#workedMs, this.#lateMs, favoursClients);
     this.#workedMs = 0;
     this.#lateMs = 0;

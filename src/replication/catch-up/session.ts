@@ -36,7 +36,7 @@ export interface SessionOwner {
   /** How long the session has to wait before it asks for its next page. */
   pauseBefore(session: CatchUpSession): number;
   /** How many times as large as usual the next page is to be. @param wanted what the distance of its source calls for */
-  pageScale(wanted: number): number;
+  pageScale(session: CatchUpSession, wanted: number): number;
   /** The session cannot go on with its source. */
   suspend(session: CatchUpSession): void;
   /** The source cannot serve this partition. */
@@ -176,7 +176,7 @@ export class CatchUpSession {
     const { clock, links, liveness } = this.#environment;
     this.#growth.asked(clock.monotonicMs());
     const mayScale = progress.copy === undefined && liveness.featuresOf(this.source) >= FEATURES.largerPages;
-    const scale = mayScale ? this.#owner.pageScale(this.#growth.scale) : 1;
+    const scale = mayScale ? this.#owner.pageScale(this, this.#growth.scale) : 1;
     const isSent = links.send(this.source, {
       type: "catch-up-request",
       partition: replica.partition,

@@ -272,9 +272,69 @@ export const GUARDING: readonly Mutant[] = [
     why: "clients do not wait for a catch-up",
     edits: [
       {
+        file: "src/replication/catch-up/intake.ts",
+        find: " && this.#firstAwaited < 0;",
+        replace: ";",
+      },
+    ],
+  },
+  {
+    name: "awaited-page-waits-its-turn",
+    rule: "7",
+    why: "a write waits only for the backlog of its own partition",
+    edits: [
+      {
+        file: "src/replication/catch-up/intake.ts",
+        find: "splice(Math.max(0, this.#firstAwaited), 1)",
+        replace: "splice(0, 1)",
+      },
+    ],
+  },
+  {
+    name: "awaited-partition-waits-for-a-session",
+    rule: "7",
+    why: "a write waits only for the backlog of its own partition",
+    edits: [
+      {
         file: "src/replication/catch-up/catch-up.ts",
-        find: "=== false) this.#intake.hurry();",
-        replace: "=== false) return;",
+        find: "return this.#sessions.size >= withAwaited(most);",
+        replace: "return this.#sessions.size >= most;",
+      },
+    ],
+  },
+  {
+    name: "awaited-partition-left-to-a-neighbour",
+    rule: "7",
+    why: "a write waits only for the backlog of its own partition",
+    edits: [
+      {
+        file: "src/replication/catch-up/anti-entropy.ts",
+        find: "isRemote && !this.#catchUp.awaited.has(replica.partition) && ",
+        replace: "isRemote && ",
+      },
+    ],
+  },
+  {
+    name: "awaited-pages-stay-small",
+    rule: "7",
+    why: "a write waits for few round trips of a catch-up",
+    edits: [
+      {
+        file: "src/replication/catch-up/catch-up.ts",
+        find: "const AWAITED_PAGE_SCALE = 4;",
+        replace: "const AWAITED_PAGE_SCALE = 1;",
+      },
+    ],
+  },
+  {
+    name: "awaited-clock-told-late",
+    rule: "7",
+    why: "a backlog that a write waits for crosses the line once",
+    edits: [
+      {
+        file: "src/replication/catch-up/anti-entropy.ts",
+        find: "this.#tell([replica.partition]));",
+        replace: "undefined);",
       },
     ],
   },

@@ -655,8 +655,8 @@ export const SENDING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/catch-up/anti-entropy.ts",
-        find: "if (isRemote && this.#backlog.defer(replica)) return;",
-        replace: "if (isRemote && source < 0) return;",
+        find: "this.#backlog.defer(replica)) return;",
+        replace: "source < 0) return;",
       },
     ],
   },

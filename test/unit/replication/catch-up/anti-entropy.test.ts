@@ -3,6 +3,7 @@ import { actorOf } from "../../../../src/causality/index.js";
 import type { Message } from "../../../../src/codec/index.js";
 import { newDoubt } from "../../../../src/replica/index.js";
 import { AntiEntropy } from "../../../../src/replication/catch-up/anti-entropy.js";
+import { AwaitedPartitions } from "../../../../src/replication/catch-up/awaited-partitions.js";
 import type { CatchUp } from "../../../../src/replication/catch-up/catch-up.js";
 import { PeerClocks } from "../../../../src/replication/deltas/acks.js";
 import type { Environment } from "../../../../src/replication/index.js";
@@ -201,6 +202,7 @@ function deciding(replicaSets = alike(1, [1, 2, 3, 4])) {
   const catchUp: Partial<CatchUp> = {
     leaveSilentSource: () => undefined,
     outdate: () => undefined,
+    awaited: new AwaitedPartitions(node.environment),
     isFullFor: () => state.isFull,
     sessionsFrom: (peer) => sessions.get(peer) ?? 0,
     get isFilling() {

@@ -14,9 +14,12 @@ import { Lab } from "../lab.js";
 
 /** What a page takes. The clock of a simulation stands still meanwhile: this one does not. */
 const WORK_MS = 10;
+/** A write waits for this partition. */
+const AWAITED = 7;
 
 class Receiver {
   readonly takenAtMs: number[] = [];
+  readonly takenPartitions: number[] = [];
   readonly #lab = new Lab({ eu: 2 });
   readonly #intake: CatchUpIntake;
   #workedMs = 0;
@@ -27,10 +30,16 @@ class Receiver {
       monotonicMs: () => environment.clock.monotonicMs() + this.#workedMs,
       wallMs: () => environment.clock.wallMs(),
     };
-    this.#intake = new CatchUpIntake({ ...environment, clock }, Number.MAX_SAFE_INTEGER, () => {
-      this.takenAtMs.push(Math.round(environment.clock.monotonicMs()));
-      this.#workedMs += workMs;
-    });
+    this.#intake = new CatchUpIntake(
+      { ...environment, clock },
+      Number.MAX_SAFE_INTEGER,
+      new Set([AWAITED]),
+      (_from, page) => {
+        this.takenPartitions.push(page.partition);
+        this.takenAtMs.push(Math.round(environment.clock.monotonicMs()));
+        this.#workedMs += workMs;
+      },
+    );
   }
 
   liveWrite(): void {
@@ -42,14 +51,10 @@ class Receiver {
     this.#lab.node(1).environment.live.timed(() => undefined);
   }
 
-  hurry(): void {
-    this.#intake.hurry();
-  }
-
-  pages(count: number, body: CatchUpPage["body"] = { kind: "below-floor" }): void {
+  pages(count: number, body: CatchUpPage["body"] = { kind: "below-floor" }, partition = 0): void {
     const page = (session: number): CatchUpPage => ({
       type: "catch-up-page",
-      partition: 0,
+      partition,
       session,
       hlc: 0n,
       body,
@@ -84,6 +89,7 @@ function pausesAfter(bytes: number, layout: Layout): readonly number[] {
   const intake = new CatchUpIntake(
     { ...environment, view: new LayoutView(layout) },
     2 ** 26,
+    new Set(),
     () => undefined,
   );
   intake.add(2, { type: "catch-up-page", partition: 0, session: 1, hlc: 0n, body: copyPage(bytes) });
@@ -140,18 +146,17 @@ describe("the receiving side of catch-up", () => {
     expect(receiver.pausesMs[0]).toBeGreaterThan(6 * WORK_MS);
   });
 
-  it("does not rest longer for them while a write waits, and does again afterwards", () => {
+  it("takes pages that a write waits for first, and rests longer only after the last of them", () => {
     const receiver = new Receiver();
-    const pauseMs = (): number | undefined => {
-      receiver.clientCall();
-      receiver.liveWrite();
-      receiver.pages(2);
-      receiver.runFor(5_000);
-      return receiver.pausesMs.at(-1);
-    };
-    receiver.hurry();
-    expect(pauseMs()).toBe(3 * WORK_MS);
-    expect(pauseMs()).toBeGreaterThan(6 * WORK_MS);
+    receiver.clientCall();
+    receiver.liveWrite();
+    receiver.pages(2);
+    receiver.pages(2, undefined, AWAITED);
+    receiver.runFor(500);
+    expect(receiver.takenPartitions).toEqual([AWAITED, AWAITED, 0, 0]);
+    const [between, after] = receiver.pausesMs;
+    expect(between).toBe(3 * WORK_MS);
+    expect(after).toBeGreaterThan(6 * WORK_MS);
   });
 
   it("does not rest longer for them after a page of a copy", () => {

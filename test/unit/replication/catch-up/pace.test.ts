@@ -77,15 +77,10 @@ class Receiver {
     );
   }
 
-  /** @param awaited the counter of which the node is reminded all the time */
-  runFor(ms: number, { awaited }: { readonly awaited?: number } = {}): void {
+  runFor(ms: number): void {
     for (const replica of this.#replicas) this.#catchUp.start(replica, 2, this.#target);
     for (let atMs = 0; atMs < ms; atMs += 10) {
       this.#lab.node(1).environment.counters.add("deltas_received");
-      if (awaited !== undefined) {
-        this.#lab.node(1).environment.live.timed(() => undefined);
-        this.#catchUp.remind({ partition: 0, actor: ACTOR, counter: awaited });
-      }
       this.#lab.runFor(10);
       if (atMs % ROUND_MS === ROUND_MS - 10) this.#catchUp.noteMissing(this.#missing);
     }
@@ -139,15 +134,6 @@ describe("a node that catches up beside live writes", () => {
     receiver.runFor(45_000);
     expect(receiver.takenAtMs).toHaveLength(60 * PARTITIONS);
     expect(Math.min(...receiver.pausesMs)).toBeGreaterThanOrEqual(29);
-  });
-
-  it("rests less for its clients while it is reminded of a write that it lacks, and not for one that it has", () => {
-    const shortestRestMs = (awaited: number): number => {
-      const receiver = new Receiver(2, () => 10);
-      receiver.runFor(1_000, { awaited });
-      return Math.min(...receiver.pausesMs);
-    };
-    expect(shortestRestMs(3)).toBeLessThan(shortestRestMs(0) / 2);
   });
 
   it("goes on soon after it hung for a minute", () => {
