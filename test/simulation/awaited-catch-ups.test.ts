@@ -38,26 +38,38 @@ function untouchedKey(cluster: SimulatedCluster, nodes: readonly string[]): stri
 }
 
 /** How long a write at EACH_QUORUM takes, whose partition would be fetched among the last. */
-function writeMs(nodes: readonly string[]): number {
+function writeMs(
+  nodes: readonly string[],
+  prepare?: (cluster: SimulatedCluster, key: string) => void,
+): number {
   return withKnobs({ "catch-up-sessions": 2 }, () => {
     const cluster = withBacklog(nodes.length);
     // By then the nodes have shared out the partitions.
     cluster.runFor(4_000);
     const key = untouchedKey(cluster, nodes);
+    prepare?.(cluster, key);
     const beganAtMs = cluster.world.time.nowMs;
     const write = cluster.begin("us-1", putOf(key, "new"), EACH_QUORUM);
     expect(cluster.waitFor(write)).toMatchObject({ kind: "written" });
     for (const node of nodes) expect(cluster.counter(node, "catch_up_rows")).toBeLessThan(ROWS / 2);
+    cluster.healAll();
     cluster.converge();
     return write.endedAtMs - beganAtMs;
   });
 }
 
 it("a write at EACH_QUORUM succeeds long before the other region has its backlog", () => {
-  // With a usual page of one row for each round trip, it would take four seconds.
-  expect(writeMs(["eu-1"])).toBeLessThan(3_000);
+  // With pages of the usual size, it would take 2.6 s of virtual time.
+  expect(writeMs(["eu-1"])).toBeLessThan(2_300);
 });
 
 it("its second replica there gets the partition from the first, which takes much less time than from afar", () => {
   expect(writeMs(["eu-1", "eu-2", "eu-3"])).toBeLessThan(1.5 * writeMs(["eu-1"]));
+});
+
+it("a replica that the write waits for does not leave the partition to a neighbour that knows of no such write", () => {
+  const cutOffFirstReplica = (cluster: SimulatedCluster, key: string): void => {
+    cluster.cut("us-1", cluster.replicasOf(key)[0] ?? "");
+  };
+  expect(writeMs(["eu-1", "eu-2", "eu-3"], cutOffFirstReplica)).toBeLessThan(4_000);
 });
