@@ -55,6 +55,30 @@ export function readChanges(
 }
 
 /**
+ * The rows that were written since an earlier durable clock of this replica. Returns undefined if a watch at that position may have more to
+ * hear than these rows, or if they do not fit into one page. Throws `StoreError`.
+ */
+export function rowsWrittenSince(replica: PartitionReplica, since: VersionVector): RowKey[] | undefined {
+  const { doubt, durableClock, forgotten } = replica;
+  if (doubt !== undefined || !holdsAll(durableClock, since)) return undefined;
+  if (!since.includesClosed(durableClock) || !forgotten.isCoveredBy(since)) return undefined;
+  const rowKeys: RowKey[] = [];
+  const most = knob("changes-page-entries", PAGE_ENTRIES);
+  const end = walkLog(
+    replica,
+    since.copy(),
+    durableClock,
+    (_actor, _counter, { rowKey }) => rowKeys.push(rowKey) <= most,
+  );
+  return end === "all-taken" ? rowKeys : undefined;
+}
+
+/** The answer for a watch whose range has not changed between its position and this clock. */
+export function noChangesUpTo(clock: VersionVector, since: VersionVector): ChangesBody {
+  return { kind: "changes", clock, rows: [], position: withClosedOf(since, clock), isMore: false };
+}
+
+/**
  * Whether the replica has everything that the watch was shown. Dots of closed actors need no check, because all
  * replicas hold the same ones, even those that have not closed the actor yet.
  */

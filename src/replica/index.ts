@@ -11,7 +11,7 @@ export {
   WRITE_BYTES_MAX,
 } from "./catch-up-source.js";
 export { changedRows } from "./changed-rows.js";
-export { holdsAll, readChanges } from "./changes-view.js";
+export { holdsAll, noChangesUpTo, readChanges, rowsWrittenSince } from "./changes-view.js";
 export { ConflictLog, type ConflictLogSettings } from "./conflict-log.js";
 export {
   afterHearing,

@@ -77,6 +77,7 @@ export const KNOBS = [
   "trim-entries",
   "watch-page-changes",
   "watch-questions",
+  "watch-turn-questions",
 ] as const;
 
 export type Knob = (typeof KNOBS)[number];

@@ -3,6 +3,8 @@
  * last token, at this node or another. Changes that arrive again after that are recognised by their dots and left
  * out.
  */
+import { randomBytes } from "node:crypto";
+import { partitionOfPrefix } from "../../topology/index.js";
 import type { kv } from "../../wire/index.js";
 import { type CallTerms, readOptions } from "../connection/call-terms.js";
 import { AtollError } from "../errors/atoll-error.js";
@@ -108,10 +110,15 @@ function end({ dispatcher }: BucketCalls, opened: OpenedStream<WatchReply> | und
   dispatcher.streamEnded(opened.stream);
 }
 
-/** Shares go to nodes that hold some of their partitions, so that one client's shares do not all meet at one node. */
+/**
+ * The partition whose replicas are asked first. Shares go to nodes that hold some of their partitions, so that one client's shares do not all meet at one
+ * node. A watch of all partitions takes any, so that the watches of all clients of a bucket do not either.
+ */
 function partitionOf({ bucket, dispatcher }: BucketCalls, { key, prefix, share }: WatchQuery): number {
   if (share !== null) return share.index;
-  return dispatcher.partitionOf(bucket, key.length > 0 ? key : prefix);
+  if (key.length > 0) return dispatcher.partitionOf(bucket, key);
+  const hasTag = partitionOfPrefix(bucket, prefix, 1) !== undefined;
+  return dispatcher.partitionOf(bucket, hasTag ? prefix : randomBytes(4));
 }
 
 /**

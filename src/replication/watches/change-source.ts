@@ -3,13 +3,14 @@
  * node and those of its peers. If nothing has changed, it keeps the request until the replica's clock moves. Changes
  * outside the watched range only move the position on.
  */
-import { VersionVector } from "../../causality/index.js";
 import type { ChangesBody, ChangesRequest } from "../../codec/index.js";
 import { holdsAll, type PartitionReplica, readChanges } from "../../replica/index.js";
 import { knob, type Timer } from "../../runtime/index.js";
 import type { Fill } from "../bounds.js";
 import type { Environment } from "../environment.js";
 import type { Statements } from "../stability/statements.js";
+import { type ChangesQuestion, type KeptQuestion, KeptQuestions, noteAnswer } from "./kept-questions.js";
+import { WatchTurns } from "./watch-turns.js";
 
 /** Questions of peers that are kept; beyond it they are answered at once, and the peer asks again later. */
 const KEPT_MAX = 65_536;
@@ -18,24 +19,21 @@ const SURVEYS_MAX = 16_384;
 /** Longest wait for dots that the watch has seen elsewhere and this replica lacks. They are fetched meanwhile. */
 const BEHIND_MS = 1_000;
 
-type ChangesQuestion = Pick<ChangesRequest, "partition" | "range" | "since" | "seen" | "hasRows">;
-
-interface Kept {
+interface Kept extends KeptQuestion {
   /** Undefined for our own watches. */
   readonly from: number | undefined;
   readonly replica: PartitionReplica;
   readonly answer: (body: ChangesBody) => void;
   readonly timers: Timer[];
-  question: ChangesQuestion;
-  last: ChangesBody;
 }
 
 export class ChangeSource {
+  readonly turns: WatchTurns;
   readonly #environment: Environment;
   readonly #sources: Pick<Statements, "get">;
   readonly #fetch: (partition: number) => void;
   readonly #pageBytes: number;
-  readonly #kept = new Map<number, Set<Kept>>();
+  readonly #kept = new Map<number, KeptQuestions<Kept>>();
   readonly #woken = new Set<number>();
   #keptForPeers = 0;
   #surveys = 0;
@@ -52,6 +50,7 @@ export class ChangeSource {
     pageBytes: number,
   ) {
     this.#environment = environment;
+    this.turns = new WatchTurns(environment.timers);
     this.#sources = sources;
     this.#fetch = fetch;
     this.#pageBytes = pageBytes;
@@ -98,7 +97,7 @@ export class ChangeSource {
 
   /** This node holds the partition no longer. Whoever waits for its changes asks another replica. */
   partitionLeft(partition: number): void {
-    for (const kept of [...(this.#kept.get(partition) ?? [])])
+    for (const kept of this.#kept.get(partition)?.all() ?? [])
       this.#answer(kept, { kind: "refused", reason: "not-held" });
   }
 
@@ -118,7 +117,8 @@ export class ChangeSource {
       answer(this.#withFetchable(question, body));
       return () => undefined;
     }
-    const kept: Kept = { from, replica, answer, timers: [], question: movedOn(question, body), last: body };
+    const kept: Kept = { from, replica, answer, timers: [], question, last: body };
+    noteAnswer(kept, body);
     this.#keep(kept, waitMs);
     return () => this.#drop(kept);
   }
@@ -126,44 +126,44 @@ export class ChangeSource {
   #keep(kept: Kept, waitMs: number): void {
     const { timers } = this.#environment;
     const { replica } = kept;
-    const others = this.#kept.get(replica.partition);
-    if (others === undefined) {
-      this.#kept.set(replica.partition, new Set([kept]));
-      replica.onAdvance = () => this.#wake(replica.partition);
-    } else others.add(kept);
+    this.#kept
+      .getOrInsertComputed(replica.partition, () => {
+        replica.onAdvance = () => this.#wake(replica.partition);
+        return new KeptQuestions(replica);
+      })
+      .add(kept);
     if (kept.from !== undefined) this.#keptForPeers++;
-    kept.timers.push(timers.after(waitMs, () => this.#answer(kept, kept.last)));
+    kept.timers.push(timers.after(waitMs, () => this.#answer(kept)));
     if (kept.last.kind !== "behind") return;
     this.#fetch(replica.partition);
     kept.timers.push(
       timers.after(BEHIND_MS, () => {
-        if (kept.last.kind === "behind") this.#answer(kept, kept.last);
+        if (kept.last.kind === "behind") this.#answer(kept);
       }),
     );
   }
 
-  /** Answers waiting requests once a turn, however many dots became durable in it. */
+  /** Looks at the waiting requests once, however many dots become durable until then. */
   #wake(partition: number): void {
-    if (this.#woken.size === 0) this.#environment.timers.endOfTurn(() => this.#lookAgain());
+    if (!this.#woken.has(partition)) this.turns.later(() => this.#lookAgain(partition));
     this.#woken.add(partition);
   }
 
-  #lookAgain(): void {
-    const partitions = [...this.#woken];
-    this.#woken.clear();
-    for (const partition of partitions)
-      for (const kept of [...(this.#kept.get(partition) ?? [])]) {
-        const body = readChanges(kept.replica, kept.question, this.#pageBytes);
-        if (isTelling(kept.question, body)) this.#answer(kept, body);
-        else {
-          kept.question = movedOn(kept.question, body);
-          kept.last = body;
-        }
-      }
+  #lookAgain(partition: number): void {
+    this.#woken.delete(partition);
+    const questions = this.#kept.get(partition);
+    if (questions === undefined) return;
+    for (const kept of questions.concerned()) {
+      this.turns.noteQuestion();
+      const body = readChanges(kept.replica, kept.question, this.#pageBytes);
+      if (isTelling(kept.question, body)) this.#answer(kept, body);
+      else questions.keepOn(kept, body);
+    }
   }
 
-  #answer(kept: Kept, body: ChangesBody): void {
-    if (this.#drop(kept)) kept.answer(this.#withFetchable(kept.question, body));
+  /** @param body by default the last one, which showed nothing */
+  #answer(kept: Kept, body?: ChangesBody): void {
+    if (this.#drop(kept)) kept.answer(this.#withFetchable(kept.question, body ?? kept.last));
   }
 
   /**
@@ -200,7 +200,7 @@ export class ChangeSource {
   }
 
   #all(): Kept[] {
-    return [...this.#kept.values()].flatMap((kept) => [...kept]);
+    return [...this.#kept.values()].flatMap((kept) => kept.all());
   }
 }
 
@@ -213,9 +213,3 @@ function isTelling({ since }: ChangesQuestion, body: ChangesBody): boolean {
   if (body.kind !== "changes" || since === undefined || body.isMore || body.rows.length > 0) return true;
   return !since.includesClosed(body.position);
 }
-
-function movedOn(question: ChangesQuestion, body: ChangesBody): ChangesQuestion {
-  return body.kind === "changes" ? { ...question, since: body.position, seen: NOTHING } : question;
-}
-
-const NOTHING = new VersionVector();

@@ -46,7 +46,7 @@ const SLOW_PAGE_MS = 300_000;
 /** A page takes nothing more once it has so many bytes of values, or so many changes. */
 const PAGE_BYTES = 64 * 1024;
 const PAGE_CHANGES = 256;
-/** After so many pages of this node's own logs, the others wait for the next turn of the event loop. */
+/** After so many pages of this node's own logs, the others wait for a later turn of the event loop. */
 const OWN_PAGES_A_TURN = 8;
 /** Longer than the way to a replica and back takes. */
 const KEPT_FROM_MS = 1_000;
@@ -134,7 +134,7 @@ export class Watch {
   #unbegun: number;
   #isWanted = false;
   #isPumping = false;
-  /** This node's own logs are read on in the next turn of the event loop. */
+  /** This node's own logs are read on in a later turn of the event loop. */
   #isResting = false;
   /** A position has gone back since the last row was taken. Thousands may do so at once, and the listener hears of all of them together. */
   #isStepBackUntold = false;
@@ -194,13 +194,18 @@ export class Watch {
     this.#pump();
   }
 
-  /** Called at intervals. It gives up on replicas that do not answer, and retries partitions that no replica served. */
-  checkProgress(): void {
+  /**
+   * Called at intervals. It gives up on replicas that do not answer, and retries partitions that no replica served.
+   *
+   * @param reach by partition, whether this node reaches half of the replicas, as far as other watches have found out in this turn
+   */
+  checkProgress(reach = new Map<number, boolean>()): void {
     if (!this.#hasStarted) return;
     const nowMs = this.#environment.clock.monotonicMs();
     for (const part of this.#parts) {
       if (this.#isOver) return;
-      if (this.#isCutOff(part, nowMs)) return this.fail(CUT_OFF);
+      const reachesHalf = reach.getOrInsertComputed(part.partition, () => this.#reachesHalf(part));
+      if (this.#isCutOff(part, reachesHalf, nowMs)) return this.fail(CUT_OFF);
       const { asked } = part;
       if (asked === undefined) {
         if (!this.#due.has(part)) this.#ask(part);
@@ -218,8 +223,8 @@ export class Watch {
   }
 
   /** Whether a majority of the region may have taken writes for a while that do not reach this node: the replica that it follows may show none of them. */
-  #isCutOff(part: Part, nowMs: number): boolean {
-    if (part.asked === undefined || this.#reachesHalf(part)) part.cutOffSinceMs = undefined;
+  #isCutOff(part: Part, reachesHalf: boolean, nowMs: number): boolean {
+    if (part.asked === undefined || reachesHalf) part.cutOffSinceMs = undefined;
     else part.cutOffSinceMs ??= nowMs;
     return part.cutOffSinceMs !== undefined && nowMs - part.cutOffSinceMs >= UNSERVED_MS;
   }
@@ -295,6 +300,7 @@ export class Watch {
     const giveUpAtMs = isOurs ? Number.POSITIVE_INFINITY : keptUntilMs + PEER_GRACE_MS;
     const asked: Asked = { member, atMs, keptUntilMs, giveUpAtMs, cancel: () => undefined };
     part.asked = asked;
+    this.#source.turns.noteQuestion();
     const { partition, position: since } = part;
     const seen = member === part.source ? NOTHING : part.seen;
     const question = { partition, range: this.#range, since, seen, hasRows };
@@ -413,7 +419,7 @@ export class Watch {
   #rest(): void {
     if (this.#isResting) return;
     this.#isResting = true;
-    this.#environment.timers.endOfTurn(() => {
+    this.#source.turns.later(() => {
       this.#isResting = false;
       this.#ownPages = 0;
       this.#pump();

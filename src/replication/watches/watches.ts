@@ -108,9 +108,10 @@ export class Watches {
     this.#partitions += count;
     counters.add("watches_begun");
     this.#timer ??= timers.every(LOOK_MS, () => this.#look());
-    timers.endOfTurn(() => this.#startWait.after(() => watch.start()));
+    const { turns } = this.#source;
+    this.#startWait.after(() => turns.later(() => watch.start()));
     return {
-      pull: () => timers.endOfTurn(() => watch.pull()),
+      pull: () => turns.later(() => watch.pull()),
       token: () => encodeWatch(watch.positions()),
       get tokenVersion() {
         return watch.positionVersion;
@@ -130,7 +131,8 @@ export class Watches {
   }
 
   #look(): void {
-    for (const watch of [...this.#open.keys()]) watch.checkProgress();
+    const reach = new Map<number, boolean>();
+    for (const watch of [...this.#open.keys()]) watch.checkProgress(reach);
   }
 
   #close(watch: Watch): void {

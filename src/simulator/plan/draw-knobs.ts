@@ -84,6 +84,7 @@ const SMALL: Readonly<Record<Knob, readonly [number, ...number[]]>> = {
   "trim-entries": [1, 8],
   "watch-page-changes": [1, 3],
   "watch-questions": [0, 2],
+  "watch-turn-questions": [1, 3],
 };
 
 /** Each limit uses a random stream of its own, so that a new limit does not change what is drawn for the others. */

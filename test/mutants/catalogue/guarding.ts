@@ -339,6 +339,90 @@ export const GUARDING: readonly Mutant[] = [
     ],
   },
   {
+    name: "each-watch-reads-the-log",
+    rule: "20",
+    why: "a node has few watches",
+    edits: [
+      {
+        file: "src/replication/watches/kept-questions.ts",
+        find: 'if (body.kind === "changes" && this.#others',
+        replace: 'if (body.kind === "refused" && this.#others',
+      },
+    ],
+  },
+  {
+    name: "quiet-watch-sleeps-through-a-long-log",
+    rule: "20",
+    why: "a turn brings less than a page of the log",
+    edits: [
+      {
+        file: "src/replication/watches/kept-questions.ts",
+        find: "rowKey < to) === false) return;",
+        replace: "rowKey < to) !== true) return;",
+      },
+    ],
+  },
+  {
+    name: "quiet-watch-ends-at-the-clock",
+    rule: "20",
+    why: "the shared position is the replica's clock",
+    edits: [
+      {
+        file: "src/replication/watches/kept-questions.ts",
+        find: "noChangesUpTo(this.#position,",
+        replace: "noChangesUpTo(this.#replica.durableClock.copy(),",
+      },
+    ],
+  },
+  {
+    name: "watch-behind-counts-as-quiet",
+    rule: "20",
+    why: "a question without changes is at the shared position",
+    edits: [
+      {
+        file: "src/replication/watches/kept-questions.ts",
+        find: 'if (body.kind === "changes" && this.#others',
+        replace: "if (this.#others",
+      },
+    ],
+  },
+  {
+    name: "quiet-watch-hears-of-no-closed-actor",
+    rule: "20",
+    why: "only writes concern a watch",
+    edits: [
+      {
+        file: "src/replica/changes-view.ts",
+        find: "!since.includesClosed(durableClock) || ",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "watches-take-the-whole-turn",
+    rule: "20",
+    why: "a node has few watches",
+    edits: [
+      {
+        file: "src/replication/watches/watch-turns.ts",
+        find: "const QUESTIONS_A_TURN = 32;",
+        replace: "const QUESTIONS_A_TURN = 1e9;",
+      },
+    ],
+  },
+  {
+    name: "watches-of-a-bucket-meet-at-one-node",
+    rule: "20",
+    why: "a prefix has a home, as a key has",
+    edits: [
+      {
+        file: "src/client/calls/watch-stream.ts",
+        find: "hasTag ? prefix : randomBytes(4)",
+        replace: "hasTag ? prefix : randomBytes(0)",
+      },
+    ],
+  },
+  {
     name: "all-partitions-sweep-at-once",
     rule: "7",
     why: "few partitions end their catch-ups together",

@@ -42,6 +42,19 @@ async function clusterOf(nodes: number) {
   return { cluster, db, bucket: db.register<string>("b") };
 }
 
+it.each([
+  ["of all partitions spread over the nodes", "k", 3],
+  ["of one {tag} go to the first replica of its partition", "{t}k", 1],
+])("watches %s", async (_where, prefix, nodes) => {
+  const { bucket, cluster } = await clusterOf(3);
+  const count = 90;
+  for (const node of cluster.nodes)
+    node.watches = Array.from({ length: count }, () => ({ replies: [token("t0")] }));
+  await using watches = new AsyncDisposableStack();
+  await Promise.all(Array.from({ length: count }, () => watches.use(bucket.watch({ prefix })).ready()));
+  expect(cluster.nodes.filter(({ watched }) => watched.length > 0)).toHaveLength(nodes);
+});
+
 describe("a watch whose first node is cut off", () => {
   it.each([
     ["at a node that has its peers", ["eu-1"], "eu-2"],
@@ -51,7 +64,7 @@ describe("a watch whose first node is cut off", () => {
     for (const nodeId of cutOff) cluster.node(nodeId).isCutOff = true;
     for (const node of cluster.nodes)
       node.watches = [{ replies: [token("t0"), changes(change(node.nodeId, 1))] }];
-    await using watch = bucket.watch({ prefix: cluster.keyAt("eu-1", "b") });
+    await using watch = bucket.watch({ prefix: `{${cluster.keyAt("eu-1", "b")}}` });
     expect(await take(watch, 1)).toEqual([serving]);
   });
 });
@@ -65,7 +78,7 @@ describe("a watch that two nodes take, and end much later for a lack of peers,",
     const db = await cluster.connect({ regionOnly });
     // What the client remembers of outages has run out each time.
     vi.spyOn(QuorumOutages.prototype, "failed").mockReturnValue();
-    const prefix = cluster.keyAt("eu-1", "b");
+    const prefix = `{${cluster.keyAt("eu-1", "b")}}`;
     const cutOff = { replies: [token("t0")], ends: refusal("UNAVAILABLE", "QUORUM_UNAVAILABLE") };
     for (const nodeId of ["eu-1", "eu-2"]) cluster.node(nodeId).watches = [cutOff, cutOff];
     cluster.node(serving).watches = [{ replies: [token("t0"), changes(change("k", 1))] }];

@@ -15,6 +15,7 @@ import { failure } from "../../../../src/replication/index.js";
 import { Statements } from "../../../../src/replication/stability/statements.js";
 import { ChangeSource } from "../../../../src/replication/watches/change-source.js";
 import { Watch } from "../../../../src/replication/watches/watch.js";
+import { WatchTurns } from "../../../../src/replication/watches/watch-turns.js";
 import { withKnobs } from "../../../../src/runtime/index.js";
 import { LayoutView } from "../../../../src/topology/index.js";
 import { live } from "../../crdt/row-builders.js";
@@ -466,6 +467,7 @@ describe("a watch that goes on after a long absence, at a node that has all part
     const replicaSets = Array.from({ length: partitions }, () => [1]);
     const view = new LayoutView({ ...lab.view.layout, partitionCount: partitions, replicaSets });
     const source = Object.assign(Object.create(ChangeSource.prototype) as ChangeSource, {
+      turns: new WatchTurns(lab.node(1).environment.timers),
       ask: (question: { partition: number }, waitMs: number, answer: (body: Answer) => void) => {
         const { partition } = question;
         const more = partition === 0 ? 0 : (left.get(partition) ?? 0);
@@ -518,6 +520,7 @@ it("shows later what came when its reader had a page already", () => {
   const view = new LayoutView({ ...lab.view.layout, partitionCount: 2, replicaSets: [[1], [1]] });
   const asked = new Map<number, (body: ChangesBody) => void>();
   const source = {
+    turns: new WatchTurns(environment.timers),
     ask: ({ partition }: { partition: number }, _waitMs: number, answer: (body: ChangesBody) => void) => {
       asked.set(partition, answer);
       return () => undefined;

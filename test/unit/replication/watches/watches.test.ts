@@ -111,3 +111,20 @@ it("counts a watch that ends because the log does not reach back to it", () => {
   expect(listener.failed.mock.calls).toMatchObject([[{ reason: "RESYNC" }]]);
   expect(environment.counters.get("watch_resyncs")).toBe(1);
 });
+
+it("begins many watches over several turns, so that other work comes in between", () => {
+  const lab = new Lab({ eu: 1 });
+  const { environment, replicator } = lab.node(1);
+  const settings = { catchUpPageBytes: 2 ** 16, watchedPartitionsMax: 1_000 };
+  const watches = new Watches(environment, replicator.sessions, new Statements(), () => undefined, settings);
+  const listener = { began: vi.fn(), changed: vi.fn(), failed: vi.fn() };
+  for (let at = 0; at < 1_000; at++) watches.begin(PLAN, listener);
+  let begunBefore = 0;
+  environment.timers.endOfTurn(() => {
+    begunBefore = listener.began.mock.calls.length;
+  });
+  lab.runFor(10);
+  expect(begunBefore).toBeLessThan(200);
+  expect(listener.began).toHaveBeenCalledTimes(1_000);
+  watches.end(DRAINING);
+});
