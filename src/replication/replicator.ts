@@ -244,7 +244,10 @@ export class Replicator {
     });
     const fetch = (partition: number): void => this.#antiEntropy.fetch(partition);
     this.sessions = new Sessions(environment, {
-      fetch,
+      fetch: (partition) => {
+        this.catchUp.awaited.add(partition);
+        fetch(partition);
+      },
       peerClocks: this.peerClocks,
       stability: this.stability,
       statements: this.#statements,

@@ -1,5 +1,6 @@
-/** After a cut, a write that needs the other region waits for the backlog of its own partition, and not for that of all. */
+/** After a cut, a write or a session that needs the other region waits for the backlog of its own partition, and not for that of all. */
 import { expect, it, onTestFinished } from "vitest";
+import { VersionVector } from "../../src/causality/index.js";
 import { withKnobs } from "../../src/runtime/index.js";
 import { putOf, SimulatedCluster } from "../../src/simulator/index.js";
 
@@ -72,4 +73,17 @@ it("a replica that the write waits for does not leave the partition to a neighbo
     cluster.cut("us-1", cluster.replicasOf(key)[0] ?? "");
   };
   expect(writeMs(["eu-1", "eu-2", "eu-3"], cutOffFirstReplica)).toBeLessThan(4_000);
+});
+
+it("the partition that a session from the other region has asked for is there soon afterwards", () => {
+  withKnobs({ "catch-up-sessions": 2 }, () => {
+    const cluster = withBacklog(1);
+    const key = untouchedKey(cluster, ["eu-1"]);
+    const written = cluster.put("us-1", key, "new", { session: new VersionVector() });
+    const session = written.kind === "written" ? written.seen : undefined;
+    expect(cluster.values("eu-1", key, { session })).toEqual(["new"]);
+    cluster.runFor(1_000);
+    expect(cluster.held("eu-1", key)).toEqual(["new"]);
+    expect(cluster.counter("eu-1", "catch_up_rows")).toBeLessThan(ROWS / 2);
+  });
 });

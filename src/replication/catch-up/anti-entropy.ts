@@ -254,8 +254,8 @@ export class AntiEntropy {
   }
 
   /**
-   * A catch-up from this source is complete. All peers get the new clock in the next round. If a write has waited for it, they get it
-   * at once: the write may need a neighbour, too, which can then fetch from here instead of from another region.
+   * A catch-up from this source is complete. All peers get the new clock in the next round. If a call has waited for it, they get it
+   * at once: a write may need a neighbour, too, which can then fetch from here instead of from another region.
    *
    * @param isAllOfSource false: another source had begun it, and this one has more. Until that is here, too, it is not heard.
    */

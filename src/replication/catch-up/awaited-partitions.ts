@@ -1,11 +1,11 @@
 /**
- * The partitions in which this node has lately lacked a write that a coordinator waits for. A replica acknowledges a write only after all earlier ones of its
- * actor, so with a backlog the write waits for the catch-up of its partition. That catch-up goes before the others.
+ * The partitions whose catch-up somebody has lately waited for. They are fetched before the others. A replica acknowledges a write only after
+ * all earlier ones of its actor, and serves a session only once it has what that has seen. With a backlog, both wait for the catch-up.
  */
 import type { AckEntry } from "../../codec/index.js";
 import type { Environment } from "../environment.js";
 
-/** A reminder counts for so long. A write that still waits has usually sent another one by then. */
+/** A partition is awaited for so long. A write that still waits has usually sent another reminder by then. */
 const AWAITED_FOR_MS = 2_000;
 
 export class AwaitedPartitions {
@@ -19,9 +19,11 @@ export class AwaitedPartitions {
 
   /** A write waits for this dot. If the replica has it, only the acknowledgement was lost. */
   remind({ actor, counter, partition }: AckEntry): void {
-    const { clock, replica } = this.#environment;
-    if (replica(partition)?.clock.covers(actor, counter) === false)
-      this.#untilMs.set(partition, clock.monotonicMs() + AWAITED_FOR_MS);
+    if (this.#environment.replica(partition)?.clock.covers(actor, counter) === false) this.add(partition);
+  }
+
+  add(partition: number): void {
+    this.#untilMs.set(partition, this.#environment.clock.monotonicMs() + AWAITED_FOR_MS);
   }
 
   has(partition: number): boolean {

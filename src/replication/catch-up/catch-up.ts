@@ -29,7 +29,7 @@ const SESSIONS_MAX = 32;
  * nothing later of its actor. Without these sessions, it would wait until all new partitions of the node are filled.
  */
 const SERVING_PART = 1 / 4;
-/** Beyond the usual sessions, this part of their number is there for partitions that writes wait for. */
+/** Beyond the usual sessions, this part of their number is there for partitions that calls wait for. */
 const AWAITED_PART = 1 / 4;
 /** After the first one, their pages are so many times as large as usual, because a session gets one page a round trip. */
 const AWAITED_PAGE_SCALE = 4;
@@ -386,7 +386,7 @@ export class CatchUp {
     return pauseMs;
   }
 
-  /** Together, larger pages take no more of the link and of memory than the usual ones of all sessions. Those that writes wait for take as much again. */
+  /** Together, larger pages take no more of the link and of memory than the usual ones of all sessions. Those that calls wait for take as much again. */
   #pageScale({ progress, replica }: CatchUpSession, wanted: number): number {
     const usual = Math.min(
       Math.max(wanted, this.#intake.pageScale),

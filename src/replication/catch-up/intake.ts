@@ -2,7 +2,7 @@
  * Queues the catch-up pages that have arrived, and takes them one by one. Taking the pages of all sessions at once would
  * block every live request for half a second. While live writes arrive, the node rests for longer than the pages before
  * the rest took, so that live requests get most of this node's time. It rests longer still while it has clients of its own, as after
- * a cut between regions. A page that a write waits for goes first, and the longer rest is not begun while such a page is in the queue.
+ * a cut between regions. A page that a call waits for goes first, and the longer rest is not begun while such a page is in the queue.
  */
 import type { CatchUpPage } from "../../codec/index.js";
 import type { Timer } from "../../runtime/index.js";
@@ -86,7 +86,7 @@ export class CatchUpIntake {
     this.#throttle.noteLive(nowMs, counters.get("deltas_received") + counters.get("writes_coordinated"));
   }
 
-  /** The place of the first page that a write waits for, or -1. */
+  /** The place of the first page that a call waits for, or -1. */
   get #firstAwaited(): number {
     return this.#arrived.findIndex(({ page }) => this.#awaited.has(page.partition));
   }

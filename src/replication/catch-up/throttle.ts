@@ -69,7 +69,7 @@ export class CatchUpThrottle {
    * @param nowMs monotonic
    * @param workedMs what the node did for a page
    * @param lateMs how much later than asked for the node came to that page
-   * @param favoursClients whether the node has clients, and no write waits for the catch-up
+   * @param favoursClients whether the node has clients, and no call waits for the next page
    * @returns how long to do nothing for the next one
    */
   restAfter(nowMs: number, workedMs: number, lateMs = 0, favoursClients = false): number {

@@ -28,7 +28,7 @@ interface Parts {
   readonly peerClocks: PeerClocks;
   readonly stability: Stability;
   readonly statements: Statements;
-  /** Starts to fetch soon what a partition lacks. */
+  /** Starts to fetch soon what a partition lacks, before the backlog of other partitions. */
   readonly fetch: (partition: number) => void;
 }
 

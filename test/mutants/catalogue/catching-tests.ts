@@ -98,6 +98,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "quiet-watch-hears-of-no-closed-actor": { file: "test/unit/replication/watches/kept-questions.test.ts" },
   "watches-take-the-whole-turn": { file: "test/unit/replication/watches/watches.test.ts" },
   "watches-of-a-bucket-meet-at-one-node": { file: "test/unit/client/calls/watch.test.ts" },
+  "session-waits-for-the-whole-backlog": { file: "test/simulation/awaited-catch-ups.test.ts" },
   "awaited-page-waits-its-turn": { file: "test/unit/replication/catch-up/intake.test.ts" },
   "awaited-partition-waits-for-a-session": { file: "test/simulation/awaited-catch-ups.test.ts" },
   "awaited-partition-left-to-a-neighbour": { file: "test/simulation/awaited-catch-ups.test.ts" },

@@ -315,6 +315,18 @@ export const GUARDING: readonly Mutant[] = [
     ],
   },
   {
+    name: "session-waits-for-the-whole-backlog",
+    rule: "7",
+    why: "only writes wait for a catch-up",
+    edits: [
+      {
+        file: "src/replication/replicator.ts",
+        find: "this.catchUp.awaited.add(partition);",
+        replace: "",
+      },
+    ],
+  },
+  {
     name: "awaited-pages-stay-small",
     rule: "7",
     why: "a write waits for few round trips of a catch-up",
