@@ -112,7 +112,7 @@ function end({ dispatcher }: BucketCalls, opened: OpenedStream<WatchReply> | und
 
 /**
  * The partition whose replicas are asked first. Shares go to nodes that hold some of their partitions, so that one client's shares do not all meet at one
- * node. A watch of all partitions takes any, so that the watches of all clients of a bucket do not either.
+ * node. A watch of all partitions picks one at random, so that the watches of a bucket spread over the nodes.
  */
 function partitionOf({ bucket, dispatcher }: BucketCalls, { key, prefix, share }: WatchQuery): number {
   if (share !== null) return share.index;

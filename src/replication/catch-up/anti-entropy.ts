@@ -286,10 +286,14 @@ export class AntiEntropy {
   }
 
   /**
-   * Lets the partitions that wait begin a catch-up, as far as there is room. Replicas that serve clients come first, and those in doubt
-   * after them. A partition without a source waits no longer.
+   * Lets the partitions that wait begin a catch-up, as far as there is room. Those that a call waits for come first, then other replicas that serve
+   * clients, and then those in doubt. A partition without a source waits no longer.
    */
   startWaiting(): void {
+    for (const partition of [...this.#waiting.serving].filter((each) => this.#catchUp.awaited.has(each))) {
+      this.#waiting.serving.delete(partition);
+      this.fetch(partition);
+    }
     for (const waiting of [this.#waiting.serving, this.#waiting.inDoubt])
       for (const partition of waiting) {
         const replica = this.#environment.replica(partition);

@@ -133,7 +133,7 @@ export class ChangeSource {
       })
       .add(kept);
     if (kept.from !== undefined) this.#keptForPeers++;
-    kept.timers.push(timers.after(waitMs, () => this.#answer(kept)));
+    kept.timers.push(timers.after(waitMs, () => this.#waitEnded(kept)));
     if (kept.last.kind !== "behind") return;
     this.#fetch(replica.partition);
     kept.timers.push(
@@ -153,12 +153,21 @@ export class ChangeSource {
     this.#woken.delete(partition);
     const questions = this.#kept.get(partition);
     if (questions === undefined) return;
-    for (const kept of questions.concerned()) {
-      this.turns.noteQuestion();
-      const body = readChanges(kept.replica, kept.question, this.#pageBytes);
-      if (isTelling(kept.question, body)) this.#answer(kept, body);
-      else questions.keepOn(kept, body);
-    }
+    for (const kept of questions.concerned()) this.turns.later(() => this.#readFor(kept, questions));
+  }
+
+  #readFor(kept: Kept, questions: KeptQuestions<Kept>): void {
+    if (!questions.isConcerned(kept)) return;
+    this.turns.noteQuestion();
+    const body = readChanges(kept.replica, kept.question, this.#pageBytes);
+    if (isTelling(kept.question, body)) this.#answer(kept, body);
+    else questions.keepOn(kept, body);
+  }
+
+  /** The answer to a peer does not wait for its turn, because the peer would take this replica for silent. */
+  #waitEnded(kept: Kept): void {
+    if (kept.from === undefined) this.turns.later(() => this.#answer(kept));
+    else this.#answer(kept);
   }
 
   /** @param body by default the last one, which showed nothing */

@@ -18,7 +18,9 @@ export interface KeptQuestion {
 export class KeptQuestions<Kept extends KeptQuestion> {
   readonly #replica: PartitionReplica;
   readonly #quiet = new Map<Kept, RowKeyRange>();
-  /** These are new, or have seen more than the replica has. Each reads the log from a position of its own. */
+  /** The quiet questions that have read the log since the last look. Their own position is at least the shared one. */
+  readonly #ahead = new Set<Kept>();
+  /** These are new, may be concerned by a write, or have seen more than the replica has. Each reads the log from a position of its own. */
   readonly #others = new Set<Kept>();
   /** The durable clock at the last look. */
   #position = NOTHING;
@@ -42,7 +44,8 @@ export class KeptQuestions<Kept extends KeptQuestion> {
   /** Returns false if the question is not kept. */
   delete(kept: Kept): boolean {
     if (!this.#quiet.delete(kept)) return this.#others.delete(kept);
-    noteAnswer(kept, noChangesUpTo(this.#position, kept.question.since ?? NOTHING));
+    if (!this.#ahead.delete(kept))
+      noteAnswer(kept, noChangesUpTo(this.#position, kept.question.since ?? NOTHING));
     return true;
   }
 
@@ -54,14 +57,23 @@ export class KeptQuestions<Kept extends KeptQuestion> {
       this.delete(kept);
       this.add(kept);
     });
+    this.#ahead.clear();
     this.#position = this.#replica.durableClock.copy();
     return [...this.#others];
   }
 
-  /** A question that was concerned has nothing to show after all. This has to be called in the turn of the look. */
+  /** Whether the question has to read the log for itself. */
+  isConcerned(kept: Kept): boolean {
+    return this.#others.has(kept);
+  }
+
+  /** A question that was concerned has nothing to show after all. */
   keepOn(kept: Kept, body: ChangesBody): void {
     noteAnswer(kept, body);
-    if (body.kind === "changes" && this.#others.delete(kept)) this.#quiet.set(kept, kept.question.range);
+    if (body.kind === "changes" && this.#others.delete(kept)) {
+      this.#quiet.set(kept, kept.question.range);
+      this.#ahead.add(kept);
+    }
   }
 }
 

@@ -1,5 +1,5 @@
 /**
- * Gives all watches of a node a bounded part of each turn of the event loop. A write to a bucket with hundreds of watches is work for each
+ * Spreads the work of a node's watches over turns of the event loop. A write to a bucket with hundreds of watches is work for each
  * of them, and after a restart they all begin at once. Without a bound, every request would wait for that at each of its steps.
  */
 import { knob, type Timers } from "../../runtime/index.js";
@@ -9,7 +9,7 @@ const QUESTIONS_A_TURN = 32;
 
 export class WatchTurns {
   readonly #timers: Pick<Timers, "endOfTurn">;
-  /** A watch has a few tasks here at most, and a partition one. */
+  /** A watch, a partition and a kept question each have one or two tasks here at most. */
   #tasks: (() => void)[] = [];
   #questions = 0;
   #isDue = false;

@@ -273,7 +273,7 @@ export const GUARDING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/catch-up/intake.ts",
-        find: " && this.#firstAwaited < 0;",
+        find: " && !isAwaited;",
         replace: ";",
       },
     ],
@@ -431,6 +431,66 @@ export const GUARDING: readonly Mutant[] = [
         file: "src/client/calls/watch-stream.ts",
         find: "hasTag ? prefix : randomBytes(4)",
         replace: "hasTag ? prefix : randomBytes(0)",
+      },
+    ],
+  },
+  {
+    name: "quiet-watch-goes-back",
+    rule: "20",
+    why: "a question reads the log in the turn of the look",
+    edits: [
+      {
+        file: "src/replication/watches/kept-questions.ts",
+        find: "this.#ahead.add(kept);",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "quiet-watch-stays-ahead",
+    rule: "20",
+    why: "a question that has read the log is current",
+    edits: [
+      {
+        file: "src/replication/watches/kept-questions.ts",
+        find: "this.#ahead.clear();",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "watches-of-one-key-take-the-whole-turn",
+    rule: "20",
+    why: "a write concerns few watches",
+    edits: [
+      {
+        file: "src/replication/watches/change-source.ts",
+        find: "this.turns.later(() => this.#readFor(kept, questions));",
+        replace: "this.#readFor(kept, questions);",
+      },
+    ],
+  },
+  {
+    name: "long-rest-after-an-awaited-page",
+    rule: "7",
+    why: "the next awaited page is in the queue already",
+    edits: [
+      {
+        file: "src/replication/catch-up/intake.ts",
+        find: "this.#awaited.has(next.page.partition) || ",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "awaited-partition-waits-behind-others",
+    rule: "7",
+    why: "a call asks again and again",
+    edits: [
+      {
+        file: "src/replication/catch-up/anti-entropy.ts",
+        find: "(each) => this.#catchUp.awaited.has(each)",
+        replace: "(each) => each < 0",
       },
     ],
   },

@@ -199,10 +199,11 @@ function deciding(replicaSets = alike(1, [1, 2, 3, 4])) {
   const [missing, advanced, blockers]: [number[], number[], number[]] = [[], [], []];
   const told: string[] = [];
   const sessions = new Map<number, number>();
+  const awaited = new AwaitedPartitions(node.environment);
   const catchUp: Partial<CatchUp> = {
     leaveSilentSource: () => undefined,
     outdate: () => undefined,
-    awaited: new AwaitedPartitions(node.environment),
+    awaited,
     isFullFor: () => state.isFull,
     sessionsFrom: (peer) => sessions.get(peer) ?? 0,
     get isFilling() {
@@ -242,7 +243,7 @@ function deciding(replicaSets = alike(1, [1, 2, 3, 4])) {
     views: views as Views,
   });
   return {
-    ...{ advanced, antiEntropy, blockers, missing, node, room, sessions, state, told },
+    ...{ advanced, antiEntropy, awaited, blockers, missing, node, room, sessions, state, told },
     /** The catch-ups that were begun since the last call. */
     started: () => started.splice(0),
     tell: (from: number, counter: number, { partition = 0, isInDoubt = false, hlc = 1n } = {}): void => {
@@ -347,6 +348,19 @@ describe("the clock of a peer", () => {
     antiEntropy.startWaiting();
     antiEntropy.startWaiting();
     expect(started()).toEqual([[0, 2, 5]]);
+  });
+
+  it("that waits for room comes before the others if a call waits for its partition", () => {
+    const { antiEntropy, awaited, started, state, tell } = deciding([
+      [1, 2],
+      [1, 2],
+    ]);
+    state.isFull = true;
+    for (const partition of [0, 1]) tell(2, 5, { partition });
+    awaited.add(1);
+    state.isFull = false;
+    antiEntropy.startWaiting();
+    expect(started().map(([partition]) => partition)).toEqual([1, 0]);
   });
 });
 

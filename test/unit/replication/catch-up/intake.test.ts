@@ -146,7 +146,7 @@ describe("the receiving side of catch-up", () => {
     expect(receiver.pausesMs[0]).toBeGreaterThan(6 * WORK_MS);
   });
 
-  it("takes pages that a write waits for first, and rests longer only after the last of them", () => {
+  it("takes pages that a write waits for first, and rests longer only after other pages", () => {
     const receiver = new Receiver();
     receiver.clientCall();
     receiver.liveWrite();
@@ -154,9 +154,8 @@ describe("the receiving side of catch-up", () => {
     receiver.pages(2, undefined, AWAITED);
     receiver.runFor(500);
     expect(receiver.takenPartitions).toEqual([AWAITED, AWAITED, 0, 0]);
-    const [between, after] = receiver.pausesMs;
-    expect(between).toBe(3 * WORK_MS);
-    expect(after).toBeGreaterThan(6 * WORK_MS);
+    expect(receiver.pausesMs.slice(0, 2)).toEqual([3 * WORK_MS, 3 * WORK_MS]);
+    expect(receiver.pausesMs[2]).toBeGreaterThan(6 * WORK_MS);
   });
 
   it("does not rest longer for them after a page of a copy", () => {

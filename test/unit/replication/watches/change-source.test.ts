@@ -88,3 +88,19 @@ it.each([
   lab.runFor(2_000);
   expect(answer.mock.calls.map(([{ clock }]) => clock.get(actor))).toEqual([counter, counter]);
 });
+
+it("answers many questions for one key over several turns", () => {
+  const { lab, source } = sourceAtOne();
+  let [answers, inFirstTurn] = [0, 0];
+  const answer = (): void => {
+    if (answers++ > 0) return;
+    lab.node(1).environment.timers.endOfTurn(() => {
+      inFirstTurn = answers;
+    });
+  };
+  for (let at = 0; at < 1_000; at++) source.ask(QUESTION, 5_000, answer);
+  lab.execute(1, putOf("k", "v"));
+  lab.runFor(10);
+  expect(answers).toBe(1_000);
+  expect(inFirstTurn).toBeLessThan(200);
+});

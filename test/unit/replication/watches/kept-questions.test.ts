@@ -39,9 +39,9 @@ class Watched {
   }
 
   /** Returns the counters that each question is shown. These questions are not kept any longer. */
-  look(): Map<KeptQuestion, number[]> {
+  look(concerned = this.questions.concerned()): Map<KeptQuestion, number[]> {
     const shown = new Map<KeptQuestion, number[]>();
-    for (const kept of this.questions.concerned()) {
+    for (const kept of concerned.filter((each) => this.questions.isConcerned(each))) {
       const body = this.read(kept);
       const dots = body.kind === "changes" ? body.rows.flatMap((row) => row.dots) : [];
       if (dots.length === 0) this.questions.keepOn(kept, body);
@@ -62,10 +62,10 @@ class Watched {
   }
 }
 
-it("shows each question exactly the writes to its range since it was put, whenever the looks come", () => {
+it("shows each question exactly the writes to its range since it was put, whenever the looks come", async () => {
   const key = fc.constantFrom("a", "b", "c", "d");
-  const step = fc.record({ does: fc.constantFrom("write", "write", "ask", "look"), key });
-  fc.assert(
+  const step = fc.record({ does: fc.constantFrom("write", "write", "ask", "look", "wake", "read"), key });
+  await fc.assert(
     fc.property(
       fc.array(step, { maxLength: 40, size: "max" }),
       fc.constantFrom(2, 512),
@@ -73,6 +73,7 @@ it("shows each question exactly the writes to its range since it was put, whenev
         const watched = new Watched();
         const due = new Map<KeptQuestion, { readonly key: string; readonly counters: number[] }>();
         let written = 0;
+        let woken: KeptQuestion[] = [];
         for (const { does, key } of [...steps, { does: "look", key: "" }]) {
           if (does === "ask") due.set(watched.ask(key), { key, counters: [] });
           if (does === "write") {
@@ -80,9 +81,13 @@ it("shows each question exactly the writes to its range since it was put, whenev
             written++;
             for (const each of due.values()) if (each.key === key) each.counters.push(written);
           }
-          if (does !== "look") continue;
-          const shown = withKnobs({ "changes-page-entries": pageEntries }, () => watched.look());
-          for (const [kept, { counters }] of due) expect(shown.get(kept) ?? []).toEqual(counters);
+          if (does === "look" || does === "wake")
+            woken = withKnobs({ "changes-page-entries": pageEntries }, () => watched.questions.concerned());
+          if (does !== "look" && does !== "read") continue;
+          const shown = watched.look(woken);
+          // After a late read, the quiet questions may have writes that only the next look finds.
+          for (const [kept, { counters }] of due)
+            if (does === "look" || shown.has(kept)) expect(shown.get(kept) ?? []).toEqual(counters);
           for (const kept of shown.keys()) due.delete(kept);
         }
       },
@@ -109,6 +114,18 @@ it("ends a quiet question at the position of the last look, and not beyond a wri
   watched.questions.delete(kept);
   expect(kept.last).toMatchObject({ kind: "changes", rows: [] });
   expect(kept.last.kind === "changes" && kept.last.position.entries()).toEqual(looked.entries());
+});
+
+it("does not take a question back that has read the log after the last look", () => {
+  const watched = new Watched();
+  const kept = watched.ask("a");
+  watched.questions.concerned();
+  watched.write("b");
+  const body = watched.read(kept);
+  watched.questions.keepOn(kept, body);
+  watched.write("a");
+  expect(watched.questions.concerned()).toEqual([kept]);
+  expect(kept.last).toBe(body);
 });
 
 it("keeps a question that has seen more than the replica has at its own position", () => {
