@@ -9,7 +9,7 @@ import { knob, type Timer } from "../../runtime/index.js";
 import type { Fill } from "../bounds.js";
 import type { Environment } from "../environment.js";
 import type { Statements } from "../stability/statements.js";
-import { type ChangesQuestion, type KeptQuestion, KeptQuestions, noteAnswer } from "./kept-questions.js";
+import { type ChangesQuestion, type KeptQuestion, KeptQuestions } from "./kept-questions.js";
 import { WatchTurns } from "./watch-turns.js";
 
 /** Questions of peers that are kept; beyond it they are answered at once, and the peer asks again later. */
@@ -118,7 +118,6 @@ export class ChangeSource {
       return () => undefined;
     }
     const kept: Kept = { from, replica, answer, timers: [], question, last: body };
-    noteAnswer(kept, body);
     this.#keep(kept, waitMs);
     return () => this.#drop(kept);
   }

@@ -38,6 +38,7 @@ export class KeptQuestions<Kept extends KeptQuestion> {
   }
 
   add(kept: Kept): void {
+    noteAnswer(kept, kept.last);
     this.#others.add(kept);
   }
 
@@ -55,7 +56,7 @@ export class KeptQuestions<Kept extends KeptQuestion> {
     this.#quiet.forEach(({ from, to }, kept) => {
       if (written?.some((rowKey) => rowKey >= from && rowKey < to) === false) return;
       this.delete(kept);
-      this.add(kept);
+      this.#others.add(kept);
     });
     this.#ahead.clear();
     this.#position = this.#replica.durableClock.copy();
@@ -78,7 +79,7 @@ export class KeptQuestions<Kept extends KeptQuestion> {
 }
 
 /** Keeps an answer that shows nothing, and moves the question on to its position. */
-export function noteAnswer(kept: KeptQuestion, body: ChangesBody): void {
+function noteAnswer(kept: KeptQuestion, body: ChangesBody): void {
   kept.last = body;
   if (body.kind === "changes") kept.question = { ...kept.question, since: body.position, seen: NOTHING };
 }
