@@ -55,8 +55,8 @@ export function readChanges(
 }
 
 /**
- * The rows that were written since an earlier durable clock of this replica. Returns undefined if a watch at that position may have more to
- * hear than these rows, or if they do not fit into one page. Throws `StoreError`.
+ * The rows that were written since an earlier durable clock of this replica. Returns undefined if they exceed one page, or if something
+ * else concerns every watch: a doubt, closed actors, or a log that no longer reaches back. Throws `StoreError`.
  */
 export function rowsWrittenSince(replica: PartitionReplica, since: VersionVector): RowKey[] | undefined {
   const { doubt, durableClock, forgotten } = replica;

@@ -1,6 +1,6 @@
 /**
  * The partitions whose catch-up somebody has lately waited for. They are fetched before the others. A replica acknowledges a write only after
- * all earlier ones of its actor, and serves a session only once it has what that has seen. With a backlog, both wait for the catch-up.
+ * all earlier ones of its actor, and serves a client's session only once it has all that the client has seen. With a backlog, both wait for the catch-up.
  */
 import type { AckEntry } from "../../codec/index.js";
 import type { Environment } from "../environment.js";

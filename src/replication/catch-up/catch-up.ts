@@ -29,9 +29,9 @@ const SESSIONS_MAX = 32;
  * nothing later of its actor. Without these sessions, it would wait until all new partitions of the node are filled.
  */
 const SERVING_PART = 1 / 4;
-/** Beyond the usual sessions, this part of their number is there for partitions that calls wait for. */
+/** Partitions that calls wait for may exceed `SESSIONS_MAX` by this part. */
 const AWAITED_PART = 1 / 4;
-/** After the first one, their pages are so many times as large as usual, because a session gets one page a round trip. */
+/** The pages of such a partition, all but its first, are so many times as large as usual, because a session gets one page a round trip. */
 const AWAITED_PAGE_SCALE = 4;
 /** So many partitions at a time move to this node at a bounded pace. More would be no faster, and hold up other replicas for days. */
 const BOUNDED_MAX = 4;
@@ -386,7 +386,7 @@ export class CatchUp {
     return pauseMs;
   }
 
-  /** Together, larger pages take no more of the link and of memory than the usual ones of all sessions. Those that calls wait for take as much again. */
+  /** Together, larger pages take no more of the link and of memory than the usual ones of all sessions. Awaited partitions may add as much again. */
   #pageScale({ progress, replica }: CatchUpSession, wanted: number): number {
     const usual = Math.min(
       Math.max(wanted, this.#intake.pageScale),

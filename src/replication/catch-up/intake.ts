@@ -2,7 +2,7 @@
  * Queues the catch-up pages that have arrived, and takes them one by one. Taking the pages of all sessions at once would
  * block every live request for half a second. While live writes arrive, the node rests for longer than the pages before
  * the rest took, so that live requests get most of this node's time. It rests longer still while it has clients of its own, as after
- * a cut between regions. A page that a call waits for goes first, and the longer rest is left out after it, and while it is in the queue.
+ * a cut between regions. A page that a call waits for goes first, and does not wait for that longer rest unless it has already begun.
  */
 import type { CatchUpPage } from "../../codec/index.js";
 import type { Timer } from "../../runtime/index.js";
@@ -108,8 +108,8 @@ export class CatchUpIntake {
     this.#noteLive(endMs);
     this.#workedMs += endMs - startMs;
     if (this.#workedMs < WORK_MS_MIN) return this.#takeSoon();
-    // The source of a copy sets its pace.
     const isAwaited = this.#awaited.has(next.page.partition) || this.#firstAwaited >= 0;
+    // The source of a copy sets its pace.
     const favoursClients = live.isPresent && next.page.body.kind !== "copy" && !isAwaited;
     const restMs = this.#throttle.restAfter(endMs, this.#workedMs, this.#lateMs, favoursClients);
     this.#workedMs = 0;
