@@ -78,6 +78,7 @@ export const FEATURES = {
   markedContexts: 20,
   thoroughReads: 21,
   largerPages: 21,
+  samePages: 22,
 } as const;
 export const FEATURE_LEVEL = Math.max(...Object.values(FEATURES));
 

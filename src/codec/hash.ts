@@ -26,9 +26,16 @@ export function clusterFingerprint(clusterId: string): number {
  * digests, because dots are in order and each payload has only one encoding.
  */
 export function rowDigest(rowKey: string, live: readonly LiveDot[]): bigint {
-  return withScratch((writer) => {
+  return digestOf((writer) => {
     writer.latin1(rowKey);
     writeLive(writer, live);
+  });
+}
+
+/** A digest of the bytes that a function writes. */
+export function digestOf(write: (writer: ByteWriter) => void): bigint {
+  return withScratch((writer) => {
+    write(writer);
     return h64Raw(writer.view());
   });
 }

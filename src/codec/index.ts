@@ -103,6 +103,7 @@ export type {
   PeekRequest,
   RangeBody,
   RangeRequest,
+  RangeRows,
   ReadBody,
   ReadRequest,
   RepairOutcome,
@@ -129,6 +130,7 @@ export {
 } from "./pipeline-messages.js";
 export { writeReply } from "./pipeline-replies.js";
 export { writeRequest } from "./pipeline-requests.js";
+export { pageDigest } from "./range-codec.js";
 export { type ContextMark, decodeToken, encodeToken, encodeWriteToken } from "./read-token.js";
 export {
   type Doubt,
@@ -151,6 +153,7 @@ export {
 export {
   afterKey,
   afterRowKey,
+  beginningLengths,
   checkedRowKey,
   decodeRowKey,
   encodeRowKey,

@@ -17,7 +17,7 @@ export interface MapLeaf {
   readonly member: Buffer | undefined;
 }
 
-const LEAF = 1;
+export const LEAF = 1;
 const STEP = 2;
 
 export function mapElement({ path, type, member }: MapLeaf): Buffer[] {
@@ -32,21 +32,29 @@ export function mapSubtree(path: readonly Buffer[]): Buffer[] {
 
 /** The leaf that a row belongs to. Throws `CodecError` for an element that `mapElement` cannot have made. */
 export function leafOf(element: readonly Buffer[]): MapLeaf {
-  const at = element.findIndex((part) => part[0] === LEAF);
-  const [, type] = element[at] ?? [];
-  const path = element.slice(0, at).map((part) => part.subarray(1));
-  const member = element[at + 1];
-  const isWhole = element.length === at + (type === DataType.set ? 2 : 1) && element[at]?.length === 2;
-  const areSteps = element.slice(0, at).every((part) => part[0] === STEP);
-  if (path.length === 0 || !isLeafType(type) || !isWhole || !areSteps)
-    throw new CodecError("a map's row has a malformed path");
-  return { path, type, member };
+  const path: Buffer[] = [];
+  for (const part of element) {
+    if (part[0] !== STEP) break;
+    path.push(part.subarray(1));
+  }
+  const leaf = element[path.length];
+  const type = checkedLeafType(leaf?.length === 2 && leaf[0] === LEAF ? leaf[1] : undefined);
+  if (path.length === 0 || element.length !== path.length + (type === DataType.set ? 2 : 1))
+    throw new CodecError(MALFORMED);
+  return { path, type, member: element[path.length + 1] };
 }
 
-function isLeafType(type: number | undefined): type is LeafType {
-  return (
-    type === DataType.register || type === DataType.counter || type === DataType.flag || type === DataType.set
-  );
+/** Throws `CodecError` if no leaf has this type. */
+export function checkedLeafType(type: number | undefined): LeafType {
+  if (
+    type === DataType.register ||
+    type === DataType.counter ||
+    type === DataType.flag ||
+    type === DataType.set
+  )
+    return type;
+  throw new CodecError(MALFORMED);
 }
 
+const MALFORMED = "a map's row has a malformed path";
 const STEP_BYTE = Buffer.from([STEP]);

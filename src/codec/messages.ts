@@ -408,13 +408,22 @@ export interface RangeRequest {
   readonly against: VersionVector;
   /** See `CoordinatorRow`. */
   readonly isThorough?: boolean | undefined;
+  /** The `pageDigest` of the coordinator's own page. Only for peers with the feature `samePages`, and not with a thorough look. */
+  readonly digest?: bigint | undefined;
 }
 
 export interface RangeReply {
   readonly type: "range-reply";
   readonly id: number;
-  readonly body: RangeBody;
+  readonly body: RangeBody | SamePage;
 }
+
+/** The replica's page has the digest of the request, so its rows and its end are left out. */
+export interface SamePage extends Pick<RangeRows, "clock" | "touched"> {
+  readonly kind: "same";
+}
+
+export type RangeRows = Extract<RangeBody, { kind: "rows" }>;
 
 export type RangeBody =
   | {

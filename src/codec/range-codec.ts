@@ -3,8 +3,9 @@ import type { ByteReader, ByteWriter } from "./bytes.js";
 import { CodecError } from "./bytes.js";
 import { readOptionalRowKey, readRows, writeOptionalRowKey, writeRows } from "./catch-up-codec.js";
 import { readVector, writeVector } from "./causal.js";
-import type { RangeBody, RangeReply, RangeRequest } from "./messages.js";
-import { readThorough, writeThorough } from "./read-codec.js";
+import { digestOf } from "./hash.js";
+import type { RangeReply, RangeRequest, RangeRows } from "./messages.js";
+import { writeThorough } from "./read-codec.js";
 import { checkedRowKey, type RowKey } from "./row-key.js";
 
 export function writeRangeRequest(writer: ByteWriter, message: RangeRequest): void {
@@ -15,7 +16,9 @@ export function writeRangeRequest(writer: ByteWriter, message: RangeRequest): vo
   writer.uint8(message.range.isReverse ? 1 : 0);
   writer.varint(message.limit);
   writeVector(writer, message.against);
-  writeThorough(writer, message);
+  if (message.digest === undefined) return writeThorough(writer, message);
+  writer.uint8(WITH_DIGEST);
+  writer.uint64(message.digest);
 }
 
 export function readRangeRequest(reader: ByteReader): RangeRequest {
@@ -31,24 +34,46 @@ export function readRangeRequest(reader: ByteReader): RangeRequest {
     },
     limit: reader.varint(),
     against: readVector(reader),
-    ...readThorough(reader),
+    ...readEnding(reader),
   };
+}
+
+const THOROUGH = 1;
+const WITH_DIGEST = 2;
+
+/** Earlier versions know neither ending. */
+function readEnding(reader: ByteReader): Pick<RangeRequest, "digest" | "isThorough"> | undefined {
+  if (reader.remaining === 0) return undefined;
+  const flag = reader.uint8();
+  if (flag === THOROUGH) return { isThorough: true };
+  if (flag === WITH_DIGEST) return { digest: reader.uint64() };
+  throw new CodecError("a request ends with an unknown flag");
 }
 
 const ROWS = 0;
 const REFUSED = ["damaged", "in-doubt", "not-held"] as const;
+const SAME = 4;
 
 export function writeRangeReply(writer: ByteWriter, { id, body }: RangeReply): void {
   writer.varint(id);
   if (body.kind === "refused") return writer.uint8(1 + REFUSED.indexOf(body.reason));
-  writer.uint8(ROWS);
+  writer.uint8(body.kind === "same" ? SAME : ROWS);
   writeVector(writer, body.clock);
-  writeRows(writer, body.rows);
-  writeOptionalRowKey(writer, body.upTo);
+  if (body.kind === "rows") writePage(writer, body);
   writer.uint8(body.touched === undefined ? 0 : 1);
   if (body.touched === undefined) return;
   writer.varint(body.touched.size);
   for (const rowKey of body.touched) writer.latin1(rowKey);
+}
+
+function writePage(writer: ByteWriter, { rows, upTo }: Pick<RangeRows, "rows" | "upTo">): void {
+  writeRows(writer, rows);
+  writeOptionalRowKey(writer, upTo);
+}
+
+/** A digest of all that a `SamePage` leaves out. */
+export function pageDigest(page: Pick<RangeRows, "rows" | "upTo">): bigint {
+  return digestOf((writer) => writePage(writer, page));
 }
 
 export function readRangeReply(reader: ByteReader): RangeReply {
@@ -56,8 +81,9 @@ export function readRangeReply(reader: ByteReader): RangeReply {
   return { type: "range-reply", id, body: readRangeBody(reader) };
 }
 
-function readRangeBody(reader: ByteReader): RangeBody {
+function readRangeBody(reader: ByteReader): RangeReply["body"] {
   const kind = reader.uint8();
+  if (kind === SAME) return { kind: "same", clock: readVector(reader), touched: readTouched(reader) };
   if (kind === ROWS)
     return {
       kind: "rows",

@@ -53,7 +53,7 @@ export function writeThorough(writer: ByteWriter, { isThorough }: Pick<Coordinat
   if (isThorough === true) writer.uint8(1);
 }
 
-export function readThorough(reader: ByteReader): Pick<CoordinatorRow, "isThorough"> | undefined {
+function readThorough(reader: ByteReader): Pick<CoordinatorRow, "isThorough"> | undefined {
   if (reader.remaining === 0) return undefined;
   if (reader.uint8() !== 1) throw new CodecError("a request ends with an unknown flag");
   return { isThorough: true };

@@ -5,11 +5,13 @@
  */
 import { DataType } from "../crdt/index.js";
 import { type ByteWriter, CodecError, withScratch } from "./bytes.js";
-import { leafOf } from "./map-path.js";
+import { checkedLeafType, LEAF, leafOf } from "./map-path.js";
 
 export type RowKey = string & { readonly __rowKey: unique symbol };
 
 const END = "\x00\x01";
+const ESCAPED_ZERO = "\x00\xff";
+const BEFORE_LEAF_TYPE = END + String.fromCharCode(LEAF);
 const NO_ELEMENT: readonly Buffer[] = [];
 
 /**
@@ -72,6 +74,21 @@ export interface RowKeyRange {
 /** All row keys that begin with these whole parts: the key itself, and everything below it. */
 export function rowKeysBelow(beginning: RowKey): RowKeyRange {
   return { from: beginning, to: `${beginning.slice(0, -1)}\x02` as RowKey, isReverse: false };
+}
+
+/**
+ * Where the whole parts of a row key end, from the key of its set or map on. Undefined for the other types, which have one row for a key.
+ *
+ * @param text has the row key, or an end of a range, from `at` on
+ */
+export function beginningLengths(text: string, at: number): number[] | undefined {
+  const type = text.charCodeAt(at);
+  if (type !== DataType.set && type !== DataType.map) return undefined;
+  const lengths: number[] = [];
+  for (let end = text.indexOf(END, at); end >= 0; end = text.indexOf(END, end + END.length))
+    lengths.push(end + END.length);
+  // The first part is the bucket.
+  return lengths.slice(1);
 }
 
 /** The rest of a range after one row key, in the direction in which it is read. */
@@ -144,17 +161,32 @@ function newlyDecoded(rowKey: string): RowAddress {
       key: Buffer.from(rowKey.slice(bucketEnd + END.length, -END.length), "latin1"),
       element: NO_ELEMENT,
     };
-  const parts = rowKey.slice(1).split(END);
-  const rest = parts.pop();
-  const [bucket, key, ...element] = parts.map(unescaped);
-  if (bucket === undefined || key === undefined || rest !== "")
-    throw new CodecError("a row key is malformed");
-  return {
-    type,
-    bucket,
-    key: Buffer.from(key, "latin1"),
-    element: element.map((part) => Buffer.from(part, "latin1")),
-  };
+  const ends = partEnds(rowKey);
+  const [firstEnd] = ends;
+  const bytes = Buffer.from(rowKey, "latin1");
+  const hasEscapes = rowKey.includes(ESCAPED_ZERO);
+  const parts: Buffer[] = [];
+  for (let at = 1; at < ends.length; at++) {
+    const [start, end] = [(ends[at - 1] ?? 0) + END.length, ends[at]];
+    parts.push(
+      hasEscapes ? Buffer.from(unescaped(rowKey.slice(start, end)), "latin1") : bytes.subarray(start, end),
+    );
+  }
+  const key = parts.shift();
+  if (key === undefined) throw new CodecError("a row key is malformed");
+  return { type, bucket: unescaped(rowKey.slice(1, firstEnd)), key, element: parts };
+}
+
+/** Where each part ends. Throws `CodecError` if a zero byte is not escaped, or if the last part has no end. */
+function partEnds(rowKey: string): number[] {
+  const ends: number[] = [];
+  for (let at = rowKey.indexOf("\x00"); at >= 0; at = rowKey.indexOf("\x00", at + END.length)) {
+    if (rowKey.startsWith(END, at)) ends.push(at);
+    else if (!rowKey.startsWith(ESCAPED_ZERO, at))
+      throw new CodecError("a row key has a zero byte that is not escaped");
+  }
+  if (ends.at(-1) !== rowKey.length - END.length) throw new CodecError("a row key is malformed");
+  return ends;
 }
 
 /**
@@ -186,7 +218,11 @@ export function rowKeyType(rowKey: string): DataType {
 /** The type by which a row is read. For a row of a map, it is the type of the leaf. */
 export function readTypeOfRow(rowKey: RowKey): DataType {
   const type = rowKeyType(rowKey);
-  return type === DataType.map ? leafOf(decodeRowKey(rowKey).element).type : type;
+  if (type !== DataType.map) return type;
+  // Each row of a page needs this, and decoding its key would take ten times as long.
+  const keyEnd = rowKey.indexOf(END, rowKey.indexOf(END) + END.length);
+  const leafAt = rowKey.indexOf(BEFORE_LEAF_TYPE, keyEnd);
+  return checkedLeafType(leafAt < 0 ? undefined : rowKey.charCodeAt(leafAt + BEFORE_LEAF_TYPE.length));
 }
 
 /** Checks a row key that came from a peer. Throws `CodecError` if no row of its type can have it. */
@@ -216,12 +252,12 @@ function hasTwoPlainParts(rowKey: string, bucketEnd: number): boolean {
 }
 
 function escaped(part: string): string {
-  return part.includes("\x00") ? part.replaceAll("\x00", "\x00\xff") : part;
+  return part.includes("\x00") ? part.replaceAll("\x00", ESCAPED_ZERO) : part;
 }
 
 function unescaped(part: string): string {
   if (!part.includes("\x00")) return part;
-  const pieces = part.split("\x00\xff");
+  const pieces = part.split(ESCAPED_ZERO);
   if (pieces.some((piece) => piece.includes("\x00")))
     throw new CodecError("a row key has a zero byte that is not escaped");
   return pieces.join("\x00");

@@ -33,7 +33,7 @@ export { lossIn, rowsOfRequest } from "./log/partition-log.js";
 export { PartitionReplica, type StoredReplica } from "./partition-replica.js";
 export { PartitionSketch } from "./partition-sketch.js";
 export type { PartitionSnapshot, SnapshotRow } from "./partition-snapshot.js";
-export { type RangeQuestion, readRange } from "./range-view.js";
+export { partOfPage, type RangeQuestion, readListedRange, readRange } from "./range-view.js";
 export {
   mayHaveTouched,
   needsThoroughLook,

@@ -33,15 +33,41 @@ export function readRange(
   done: (body: RangeBody) => void,
 ): void {
   if (replica.doubt !== undefined) return done({ kind: "refused", reason: "in-doubt" });
-  const rowsMax = Math.max(1, Math.min(question.limit, ROWS_MAX));
-  replica.rows.scanWithin(question.range, rowsMax, "durable", (error, rowKeys) => {
+  replica.rows.scanWithin(question.range, rowsMaxOf(question), "durable", (error, rowKeys) =>
     // A failed disk ends the node. Until then, this replica cannot answer.
-    if (error !== undefined) return done({ kind: "refused", reason: "damaged" });
-    if (replica.doubt !== undefined) return done({ kind: "refused", reason: "in-doubt" });
-    if (!replica.isHeld) return done({ kind: "refused", reason: "not-held" });
-    if (question.limit === 0) return done(nameOf(replica, rowKeys));
-    done(withFewTouched(stretchOf(replica, question, rowKeys, rowsMax), question.range));
-  });
+    done(error === undefined ? answerOf(replica, question, rowKeys) : { kind: "refused", reason: "damaged" }),
+  );
+}
+
+/** Like `readRange`, for a small set or map whose rows the node knows. Undefined if it has to scan the store. */
+export function readListedRange(replica: PartitionReplica, question: RangeQuestion): RangeBody | undefined {
+  const rowKeys = replica.rows.listedWithin(question.range, rowsMaxOf(question));
+  return rowKeys && answerOf(replica, question, rowKeys);
+}
+
+/** Which part of the work for a full page an answer has taken. */
+export function partOfPage(body: RangeBody): number {
+  const rows = body.kind === "rows" ? body.rows : [];
+  let bytes = 0;
+  for (const row of rows) bytes += bytesOf(row);
+  return Math.max((rows.length + 1) / ROWS_MAX, bytes / BYTES_MAX);
+}
+
+function rowsMaxOf({ limit }: RangeQuestion): number {
+  return Math.max(1, Math.min(limit, ROWS_MAX));
+}
+
+function bytesOf({ live, rowKey }: RowSnapshot): number {
+  let bytes = ROW_OVERHEAD_BYTES + rowKey.length;
+  for (const { payload } of live) bytes += payload.data.length;
+  return bytes;
+}
+
+function answerOf(replica: PartitionReplica, question: RangeQuestion, rowKeys: readonly RowKey[]): RangeBody {
+  if (replica.doubt !== undefined) return { kind: "refused", reason: "in-doubt" };
+  if (!replica.isHeld) return { kind: "refused", reason: "not-held" };
+  if (question.limit === 0) return nameOf(replica, rowKeys);
+  return withFewTouched(stretchOf(replica, question, rowKeys), question.range);
 }
 
 function nameOf(replica: PartitionReplica, [next]: readonly RowKey[]): RangeBody {
@@ -83,7 +109,6 @@ function stretchOf(
   replica: PartitionReplica,
   question: RangeQuestion,
   rowKeys: readonly RowKey[],
-  rowsMax: number,
 ): RangeBody {
   const rows: RowSnapshot[] = [];
   const body = {
@@ -98,9 +123,9 @@ function stretchOf(
     if (bytes > most) return { ...body, upTo: rows.at(-1)?.rowKey };
     const { live, ahead, damagedAt } = replica.rows.readDurable(rowKey);
     if (damagedAt !== undefined) return { kind: "refused", reason: "damaged" };
-    rows.push({ rowKey, live, ahead });
-    bytes += ROW_OVERHEAD_BYTES + rowKey.length;
-    for (const { payload } of live) bytes += payload.data.length;
+    const row = { rowKey, live, ahead };
+    rows.push(row);
+    bytes += bytesOf(row);
   }
-  return { ...body, upTo: rowKeys.length < rowsMax ? undefined : rowKeys.at(-1) };
+  return { ...body, upTo: rowKeys.length < rowsMaxOf(question) ? undefined : rowKeys.at(-1) };
 }

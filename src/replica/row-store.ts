@@ -300,6 +300,11 @@ export class RowStore {
     );
   }
 
+  /** What `scanWithin` would find in the durable view. Undefined if that takes a scan of the store. */
+  listedWithin(range: RowKeyRange, limit: number): RowKey[] | undefined {
+    return this.#commit.listedKeys(rowsWithin(this.#partition, range), limit)?.map(rowKeyOf);
+  }
+
   #open(rowKey: RowKey, key: StoreKey, record: Buffer | undefined): Row {
     if (record === undefined) return ABSENT_ROW;
     try {

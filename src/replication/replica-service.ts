@@ -7,6 +7,7 @@ import {
   type CompareRequest,
   type LookupRequest,
   type PeekRequest,
+  pageDigest,
   type RangeBody,
   type RangeRequest,
   type ReadBody,
@@ -94,7 +95,10 @@ export class ReplicaService {
     const { links } = this.#environment;
     const generation = links.generationOf(from);
     const answer = (body: RangeBody): void => {
-      const reply = { type: "range-reply", id: request.id, body } as const;
+      const isSame =
+        body.kind === "rows" && request.digest !== undefined && request.digest === pageDigest(body);
+      const told = isSame ? ({ kind: "same", clock: body.clock, touched: body.touched } as const) : body;
+      const reply = { type: "range-reply", id: request.id, body: told } as const;
       links.answerOrRepeat(from, generation, reply, untilMs, () => this.#readRange(from, request, untilMs));
     };
     const replica = this.#environment.replica(request.partition);

@@ -18,6 +18,7 @@ import { bytesOf, DurableSnapshot } from "./durable-snapshot.js";
 import { KeyScan, type RowOfKey } from "./key-scan.js";
 import { Prefetcher } from "./prefetcher.js";
 import { NOWHERE, RowCache } from "./row-cache.js";
+import { RowLists } from "./row-lists.js";
 import { isRow, rowRange, type StoreKey, type StoreKeyRange } from "./store-keys.js";
 
 export type FsyncPolicy = "always" | "interval" | "never";
@@ -52,6 +53,7 @@ export class GroupCommit {
   readonly #settings: GroupCommitSettings;
   readonly #hooks: CommitHooks;
   readonly #cache: RowCache;
+  readonly #lists: RowLists;
   /**
    * Keys that were looked for in the store and are not there. With logs of format 1, a write looks for its new request id twice, and a
    * look into the store for a key that it does not have takes longer than most other steps of a write.
@@ -96,6 +98,7 @@ export class GroupCommit {
     this.#settings = settings;
     this.#hooks = hooks;
     this.#cache = new RowCache(settings.cacheBytes, settings.cacheSeed);
+    this.#lists = new RowLists(this.#cache);
     this.#filling = new Batch(settings.cacheSeed);
     this.prefetcher = new Prefetcher(store.readers, {
       isInMemory: (key) =>
@@ -153,6 +156,7 @@ export class GroupCommit {
     if (write !== undefined) return write.value;
     const value = this.#store.get(key);
     this.#cache.refresh(key, value);
+    this.#lists.update([{ key, value }]);
     this.#forgetLast();
     return value;
   }
@@ -334,10 +338,29 @@ export class GroupCommit {
   ): void {
     const scan = new KeyScan(range, rowOf);
     this.#scans.add(scan);
-    this.#scanOn(scan, limit, view, (error, keys) => {
+    const end = (error: StoreError | undefined, keys: StoreKey[]): void => {
       this.#scans.delete(scan);
       done(error, keys);
-    });
+    };
+    const listed = this.listedKeys(range, Number.POSITIVE_INFINITY);
+    if (listed === undefined) return this.#scanOn(scan, limit, view, end);
+    scan.take(listed, false);
+    this.#timers.endOfTurn(() =>
+      this.#guarded(() =>
+        this.#state === "closed"
+          ? end(closed(), [])
+          : end(undefined, this.#present(scan, view).slice(0, limit)),
+      ),
+    );
+  }
+
+  /**
+   * What `scanKeys` would find in the durable view, if that is known without the store; see `RowLists`. A scan brings the rows from a slow
+   * disk on another thread, so there it is spared only if the cache has them all.
+   */
+  listedKeys(range: StoreKeyRange, limit: number): StoreKey[] | undefined {
+    const keys = this.#lists.within(range, limit);
+    return this.prefetcher.isOn && keys?.some((key) => !this.#cache.has(key)) === true ? undefined : keys;
   }
 
   /**
@@ -385,6 +408,7 @@ export class GroupCommit {
       if (this.#state === "closed" || this.#state === "failed") return;
       if (error !== undefined) return this.#readFailed(error);
       if (isRow(range.from)) this.#cache.forget(range);
+      for (const scan of this.#scans) scan.mayHaveCleared = true;
       this.#forgetLast();
       this.#clearRanges(clear);
     });
@@ -399,8 +423,7 @@ export class GroupCommit {
   ): void {
     this.#store.scan(scan.rest, limit, (error, entries) => {
       if (error !== undefined) this.#readFailed(error);
-      const problem =
-        error ?? (this.#state === "closed" ? new StoreError("CLOSED", "the store was closed") : undefined);
+      const problem = error ?? (this.#state === "closed" ? closed() : undefined);
       // Whoever is told may read on from a store that is gone.
       this.#guarded(() => {
         if (problem !== undefined) return done(problem, []);
@@ -408,6 +431,8 @@ export class GroupCommit {
         scan.take(stored, entries.length === limit);
         this.prefetcher.after(scan.rowsOf(stored), () => {
           const keys = this.#present(scan, view);
+          if (scan.isComplete && view === "durable" && !scan.mayHaveCleared)
+            this.#lists.offer(scan.range, keys);
           if (keys.length >= limit || scan.isComplete) done(undefined, keys.slice(0, limit));
           else this.#scanOn(scan, limit, view, done);
         });
@@ -499,6 +524,7 @@ export class GroupCommit {
       else if (isRow(key)) this.#cache.set(key, value, place);
       else if (this.#absent.size > 0) this.#absent.delete(key);
     }
+    this.#lists.update(batch.writes);
     // Earlier growth must not hide later deletes, which leave small tombstones in place of values.
     this.#shrunkBytes = Math.max(0, this.#shrunkBytes);
     for (const partition of batch.packedPartitions) this.#cache.forget(rowRange(partition));
@@ -546,6 +572,10 @@ export class GroupCommit {
       for (const done of this.#closers.splice(0)) done();
     });
   }
+}
+
+function closed(): StoreError {
+  return new StoreError("CLOSED", "the store was closed");
 }
 
 /** A disk that keeps up never has so much to write at once. */

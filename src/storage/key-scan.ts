@@ -17,6 +17,8 @@ export class KeyScan {
   /** The last key up to which the store's keys are known. Undefined before its first answer. */
   #upTo: StoreKey | undefined;
   #isComplete = false;
+  /** A range was cleared meanwhile, and the store may have answered with keys of it. */
+  mayHaveCleared = false;
 
   get #isReverse(): boolean {
     return this.range.isReverse === true;

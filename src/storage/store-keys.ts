@@ -24,7 +24,13 @@
  * store key is a string of code units below 256, like a row key.
  */
 import type { Actor, Dot } from "../causality/index.js";
-import { latin1OfHex, type RowKey, type RowKeyRange } from "../codec/index.js";
+import {
+  beginningLengths,
+  latin1OfHex,
+  type RowKey,
+  type RowKeyRange,
+  rowKeysBelow,
+} from "../codec/index.js";
 
 export type StoreKey = string & { readonly __storeKey: unique symbol };
 
@@ -199,6 +205,22 @@ export function rowsWithin(partition: number, { from, to, isReverse }: RowKeyRan
   return { from: rowStoreKey(partition, from), to: rowStoreKey(partition, to), isReverse };
 }
 
+/**
+ * The beginnings that a key of a set or map shares with other rows, the shortest first; see `beginningLengths`. Keys of other kinds and
+ * types have none.
+ */
+export function beginningsOfKey(key: StoreKey): readonly StoreKey[] {
+  const lengths = isRow(key) ? beginningLengths(key, ROW_KEY_AT) : undefined;
+  return lengths?.map((length) => key.slice(0, length) as StoreKey) ?? NO_KEYS;
+}
+
+const NO_KEYS: readonly StoreKey[] = [];
+
+/** The end of the range of all rows below a beginning. */
+export function endBelow(beginning: StoreKey): StoreKey {
+  return rowKeysBelow(beginning as string as RowKey).to as string as StoreKey;
+}
+
 /** The marks of rows whose `ahead` is not empty. */
 export function aheadRange(partition: number, afterRow?: RowKey): StoreKeyRange {
   return partitionRange("a", partition, afterRow);
@@ -294,9 +316,12 @@ export function logEntryRange(partition: number, isFormer: boolean): StoreKeyRan
   return partitionRange(isFormer ? "l" : "k", partition, undefined);
 }
 
+/** The kind and the partition come before it. */
+const ROW_KEY_AT = 3;
+
 /** The row key inside a row's or a mark's store key. */
 export function rowKeyOf(key: StoreKey): RowKey {
-  return key.slice(3) as string as RowKey;
+  return key.slice(ROW_KEY_AT) as string as RowKey;
 }
 
 function partitionRange(

@@ -86,7 +86,8 @@ export function readCopies(
       (newId) => ({ type: "range-request", id: newId, partition, ...question }),
       (reply, callId) => {
         waiting.delete(callId);
-        answered(number, reply?.body);
+        // The request has no digest that a page could be the same as.
+        answered(number, reply?.body.kind === "same" ? undefined : reply?.body);
       },
     );
     waiting.add(id);

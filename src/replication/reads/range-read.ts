@@ -2,14 +2,22 @@
  * A quorum read of a range of rows. As many replicas as the level needs send a page of their rows. The pages are joined
  * row by row, up to the end of the shortest one. Where they differ, the joined row is written back before the caller
  * gets it, as in a quorum read of each row. A row that a page does not list is absent on that replica, as of the page's
- * clock.
+ * clock. If this node has its own page at once, as for a small set or map, the others get its digest, and send only a page that differs.
  *
  * Every acknowledged write is seen, as R + W > N promises. A range read does not compare removals of rows that no
  * replica lists: a write that was never acknowledged may appear in one read and not in the next.
  */
 import { Context, VersionVector } from "../../causality/index.js";
-import type { RangeBody, RowKey, RowKeyRange, RowSnapshot } from "../../codec/index.js";
-import { ABSENT_ROW, type RowState } from "../../crdt/index.js";
+import {
+  FEATURES,
+  pageDigest,
+  type RangeBody,
+  type RangeRows,
+  type RowKey,
+  type RowKeyRange,
+  type RowSnapshot,
+} from "../../codec/index.js";
+import { ABSENT_ROW, type RowState, rowState } from "../../crdt/index.js";
 import { touchedBeyond } from "../../replica/index.js";
 import type { Environment } from "../environment.js";
 import { failure } from "../operations/failures.js";
@@ -53,7 +61,7 @@ export interface RangeResult {
   readonly answers: number;
 }
 
-type Answer = Exclude<RangeBody, { kind: "refused" }>;
+type Answer = RangeRows;
 
 /** One replica's answer, with its rows by key. */
 interface RowsBody extends Pick<Answer, "clock" | "upTo" | "touched"> {
@@ -84,6 +92,8 @@ export class RangeRead {
   readonly #asking: QuorumRequest<Answer>;
   /** This node's clock when the read began. The knowledge of every replica is compared with it. */
   readonly #reference: VersionVector;
+  /** This node's page, once it was read. */
+  #own: Answer | undefined;
 
   constructor(
     environment: Environment,
@@ -99,24 +109,13 @@ export class RangeRead {
     const { isThorough, limit, range, replica } = plan;
     const against = replica.durableClock.copy();
     this.#reference = against;
-    const { partition } = replica;
     this.#asking = new QuorumRequest<Answer>(environment, latency, plan, {
-      own: (take) => ranges.read(replica, { range, limit, against, isThorough }, take),
-      ask: (member, take) =>
-        environment.calls.call(
-          member,
-          "range-reply",
-          (id) => ({
-            type: "range-request",
-            id,
-            partition,
-            range,
-            limit,
-            against,
-            isThorough: asksThoroughly(environment, plan, member),
-          }),
-          (reply) => take(reply?.body),
-        ),
+      own: (take) =>
+        ranges.read(replica, { range, limit, against, isThorough }, (body) => {
+          if (body.kind === "rows") this.#own = body;
+          take(body);
+        }),
+      ask: (member, take) => this.#ask(member, take),
       enough: (answers) => this.#conclude(answers),
       failed: done,
     });
@@ -126,8 +125,29 @@ export class RangeRead {
     this.#asking.run();
   }
 
+  #ask(member: number, take: (body: RangeBody | undefined) => void): number {
+    const { calls, liveness } = this.#environment;
+    const { limit, range, replica } = this.#plan;
+    const isThorough = asksThoroughly(this.#environment, this.#plan, member);
+    const own = !isThorough && liveness.featuresOf(member) >= FEATURES.samePages ? this.#own : undefined;
+    const question = { range, limit, against: this.#reference, isThorough, digest: own && pageDigest(own) };
+    return calls.call(
+      member,
+      "range-reply",
+      (id) => ({ type: "range-request", id, partition: replica.partition, ...question }),
+      (reply) => {
+        const body = reply?.body;
+        take(body?.kind === "same" ? own && { ...own, clock: body.clock, touched: body.touched } : body);
+      },
+    );
+  }
+
   #conclude(answers: readonly Given<Answer>[]): void {
-    if (this.#plan.limit === 0) return this.#finish(this.#next(answers.map(({ answer }) => answer)));
+    const pages = answers.map(({ answer }) => answer);
+    if (this.#plan.limit === 0) return this.#finish(this.#next(pages));
+    const [page] = pages;
+    if (page !== undefined && pages.every(({ rows }) => rows === page.rows))
+      return this.#finish(agreed(page, pages));
     const bodies = answers.map(({ answer, member }) => this.#body(member, answer));
     const { isReverse } = this.#plan.range;
     const upTo = shortest(bodies, isReverse);
@@ -147,7 +167,7 @@ export class RangeRead {
       kind: "stretch",
       rows,
       upTo,
-      seen: seenIn(bodies),
+      seen: seenIn(pages),
       answers: answers.length,
     };
     this.#repair(answers, repairs, () => this.#finish(stretch));
@@ -213,11 +233,17 @@ export class RangeRead {
 
 const NO_ROWS: ReadonlySet<RowKey> = new Set();
 
-function seenIn(bodies: readonly RowsBody[]): VersionVector {
+/** The result if all replicas have the same page. Any of their clocks may be the context of its rows. */
+function agreed({ clock, rows, upTo }: Answer, pages: readonly Answer[]): RangeResult {
+  const states = rows.map((row) => ({ rowKey: row.rowKey, state: rowState(row, clock) }));
+  return { kind: "stretch", rows: states, upTo, seen: seenIn(pages), answers: pages.length };
+}
+
+function seenIn(pages: readonly Answer[]): VersionVector {
   const seen = new VersionVector();
-  for (const { clock, rows } of bodies) {
+  for (const { clock, rows } of pages) {
     seen.join(dotsSeen(new Context(clock)));
-    for (const { ahead } of rows.values()) if (!ahead.isEmpty) seen.join(dotsSeen(ahead));
+    for (const { ahead } of rows) if (!ahead.isEmpty) seen.join(dotsSeen(ahead));
   }
   return seen;
 }

@@ -767,7 +767,7 @@ export const MOVING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replica/range-view.ts",
-        find: '    if (!replica.isHeld) return done({ kind: "refused", reason: "not-held" });\n',
+        find: '  if (!replica.isHeld) return { kind: "refused", reason: "not-held" };\n',
         replace: "",
       },
     ],
