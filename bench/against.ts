@@ -2,17 +2,15 @@
  * `npm run bench:against REV`: compares this build with that of another commit. Both clusters run at the same time, and
  * the load tool of each build measures them in turns.
  */
-import { execFile } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { promisify } from "node:util";
 import type { LocalCluster } from "../cluster/index.js";
 import { median } from "./ceilings/index.js";
 import { benchmark, calledWith, parseWords, wholeNumber } from "./command-line.js";
 import { runBenchmark } from "./interruption.js";
 import { packageRoot } from "./load/index.js";
-import { ratiosOf, runLoadTool, shown, startThreeNodes } from "./side-by-side.js";
+import { buildOf, ratiosOf, runLoadTool, shown, startThreeNodes } from "./side-by-side.js";
 import { type Side, takeTurns } from "./turns.js";
 
 const COMMAND = benchmark("bench:against", "Compares this build with that of another commit.")
@@ -26,8 +24,6 @@ const { only, rev, rounds, seconds, records } = calledWith((words) => {
   const given = command.opts<{ only: string; rounds: number; seconds: number; records: number }>();
   return { rev: String(command.processedArgs[0]), ...given };
 });
-
-const run = promisify(execFile);
 
 /** What of a document of `atoll bench run --json` is compared. All builds since b139094 print it. */
 interface Result {
@@ -103,16 +99,6 @@ class Build {
   async end(): Promise<void> {
     await this.#cluster.down({ graceMs: 0 });
   }
-}
-
-/** Builds another commit in a folder of its own, from its own lockfile: it may not compile with our packages. */
-async function buildOf(commit: string, root: string, signal: AbortSignal): Promise<void> {
-  const here = packageRoot();
-  await run("git", ["clone", "--quiet", "--no-checkout", here, root], { signal });
-  await run("git", ["-C", root, "checkout", "--quiet", commit], { signal });
-  await run("npm", ["ci", "--silent", "--ignore-scripts", "--include=dev"], { cwd: root, signal });
-  // Each side has to be built as it is shipped: later commits also join the compiled files.
-  await run("npm", ["run", "--silent", "build"], { cwd: root, signal });
 }
 
 async function compare(ours: Build, theirs: Build, signal: AbortSignal): Promise<void> {

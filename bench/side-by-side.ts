@@ -4,11 +4,24 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { type LocalCluster, startCluster } from "../cluster/index.js";
 import { KEY_BYTES, median, VALUE_BYTES } from "./ceilings/index.js";
+import { packageRoot } from "./load/index.js";
+
+const run = promisify(execFile);
 
 /** An operation may take this long, so that a busy machine makes it slow and does not make it fail. */
 export const OPERATION_TIMEOUT_MS = 60_000;
 const OUTPUT_BYTES_MAX = 64 * 1024 * 1024;
 const ROWS = ["--keys", "uniform", "--key-size", String(KEY_BYTES), "--value-size", String(VALUE_BYTES)];
+
+/** Builds another commit in a folder of its own, from its own lockfile: it may not compile with our packages. */
+export async function buildOf(commit: string, root: string, signal: AbortSignal): Promise<void> {
+  const here = packageRoot();
+  await run("git", ["clone", "--quiet", "--no-checkout", here, root], { signal });
+  await run("git", ["-C", root, "checkout", "--quiet", commit], { signal });
+  await run("npm", ["ci", "--silent", "--ignore-scripts", "--include=dev"], { cwd: root, signal });
+  // Each side has to be built as it is shipped: later commits also join the compiled files.
+  await run("npm", ["run", "--silent", "build"], { cwd: root, signal });
+}
 
 /** Starts three nodes in one region. @param root of the checkout that was built */
 export function startThreeNodes(root: string, signal: AbortSignal): Promise<LocalCluster> {
@@ -29,7 +42,7 @@ export async function runLoadTool(
 ): Promise<string> {
   signal.throwIfAborted();
   const common = ["bench", "run", ...ROWS, "--timeout", String(OPERATION_TIMEOUT_MS), "--json"];
-  const running = promisify(execFile)(process.execPath, [programOf(root), ...common, ...words], {
+  const running = run(process.execPath, [programOf(root), ...common, ...words], {
     env,
     maxBuffer: OUTPUT_BYTES_MAX,
   });

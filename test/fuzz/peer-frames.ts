@@ -131,8 +131,14 @@ function samples(): Samples {
     ],
     "compare-request": [{ id, rows: [{ partition, rowKey: ROW, digest: 1n }] }],
     "compare-reply": [{ id, compared: Buffer.of(1) }],
-    "range-request": [{ id, partition, range, limit: 10, against: clock }],
-    "range-reply": [{ id, body: { kind: "rows", clock, rows, upTo: ROW, touched: new Set([ROW]) } }],
+    "range-request": [
+      { id, partition, range, limit: 10, against: clock },
+      { id, partition, range, limit: 10, against: clock, digest: 1n },
+    ],
+    "range-reply": [
+      { id, body: { kind: "same", clock, touched: undefined } },
+      { id, body: { kind: "rows", clock, rows, upTo: ROW, touched: new Set([ROW]) } },
+    ],
     "changes-request": [{ id, partition, range, since: clock, seen: clock, hasRows: true, waitMs: 10 }],
     "changes-reply": [
       {

@@ -9,6 +9,7 @@ import { DELETING } from "./deleting.js";
 import { DOUBTING } from "./doubting.js";
 import { EXPIRING } from "./expiring.js";
 import { GUARDING } from "./guarding.js";
+import { LISTING } from "./listing.js";
 import { MERGING } from "./merging.js";
 import { MOVING } from "./moving.js";
 import { PREFETCHING } from "./prefetching.js";
@@ -35,6 +36,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...TYPING,
   ...EXPIRING,
   ...READING,
+  ...LISTING,
   ...ADMITTING,
   ...MOVING,
   ...RUNNING,

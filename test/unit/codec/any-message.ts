@@ -157,16 +157,19 @@ const anyParts = fc.array(
   { maxLength: 2 },
 );
 
+const anyTouched = fc.option(
+  fc.array(anyRowKey, { maxLength: 3 }).map((rowKeys) => new Set(rowKeys)),
+  { nil: undefined },
+);
+
 const anyRangeBody = fc.oneof(
+  fc.record({ kind: fc.constant("same" as const), clock: anyVector, touched: anyTouched }),
   fc.record({
     kind: fc.constant("rows" as const),
     clock: anyVector,
     rows: fc.array(anyRowSnapshot, { maxLength: 3 }),
     upTo: fc.option(anyRowKey, { nil: undefined }),
-    touched: fc.option(
-      fc.array(anyRowKey, { maxLength: 3 }).map((rowKeys) => new Set(rowKeys)),
-      { nil: undefined },
-    ),
+    touched: anyTouched,
   }),
   fc.record({
     kind: fc.constant("refused" as const),
@@ -335,18 +338,19 @@ export const MESSAGES: { readonly [T in Message["type"]]: fc.Arbitrary<Extract<M
     rows: fc.array(fc.record({ partition: anyVarint, rowKey: anyRowKey, digest: anyHlc }), { maxLength: 4 }),
   }),
   "compare-reply": fc.record({ type: fc.constant("compare-reply"), id: anyVarint, compared: anyBytes }),
-  "range-request": fc.record(
-    {
-      type: fc.constant("range-request"),
-      id: anyVarint,
-      partition: anyVarint,
-      range: fc.record({ from: anyRowKey, to: anyRowKey, isReverse: fc.boolean() }),
-      limit: anyVarint,
-      against: anyVector,
-      isThorough: fc.constant(true),
-    },
-    { requiredKeys: ["type", "id", "partition", "range", "limit", "against"] },
-  ),
+  "range-request": fc
+    .tuple(
+      fc.record({
+        type: fc.constant("range-request" as const),
+        id: anyVarint,
+        partition: anyVarint,
+        range: fc.record({ from: anyRowKey, to: anyRowKey, isReverse: fc.boolean() }),
+        limit: anyVarint,
+        against: anyVector,
+      }),
+      fc.oneof(fc.constantFrom({}, { isThorough: true }), fc.record({ digest: anyHlc })),
+    )
+    .map(([request, ending]) => ({ ...request, ...ending })),
   "range-reply": fc.record({ type: fc.constant("range-reply"), id: anyVarint, body: anyRangeBody }),
   "changes-request": fc.record({
     type: fc.constant("changes-request"),

@@ -5,11 +5,13 @@ import {
   checkedRowKey,
   decodeRowKey,
   encodeRowKey,
+  mapElement,
   namesOfRow,
+  readTypeOfRow,
   rowKeyType,
 } from "../../../src/codec/index.js";
 import { DataType } from "../../../src/crdt/index.js";
-import { anyKeyBytes, anyRowKey, anyType } from "./arbitraries.js";
+import { anyKeyBytes, anyLeaf, anyRowKey, anyType } from "./arbitraries.js";
 
 fc.configureGlobal({ seed: 3001, numRuns: 500 });
 
@@ -24,6 +26,14 @@ describe("a row key", () => {
         expect(decodeRowKey(rowKey)).toEqual({ type, bucket, key, element });
         expect(rowKeyType(rowKey)).toBe(type);
         expect(namesOfRow(rowKey)).toEqual({ bucket, key: key.toString("latin1") });
+      }),
+    );
+  });
+
+  it("tells the type of a leaf, whatever bytes the key, the path and the member have", async () => {
+    await fc.assert(
+      fc.property(anyKeyBytes, anyLeaf, (key, leaf) => {
+        expect(readTypeOfRow(encodeRowKey(DataType.map, "b", key, mapElement(leaf)))).toBe(leaf.type);
       }),
     );
   });

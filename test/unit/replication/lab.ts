@@ -70,6 +70,7 @@ export class Lab {
   readonly access = new AccessList();
   /** What nodes were told of newer incarnations. Nobody here starts anew for it. */
   readonly learned: { readonly by: number; readonly member: number; readonly incarnation: number }[] = [];
+  readonly #cacheBytes: number;
   readonly #held: (() => void)[] = [];
   /** Which messages wait for `release`. */
   holds: Filter = () => false;
@@ -77,7 +78,13 @@ export class Lab {
   wayMs: (message: Message) => number = () => WAY_MS;
 
   /** Members are numbered from 1, region by region; each holds the partition, or `replicas` of each region. */
-  constructor(membersByRegion: Readonly<Record<string, number>>, seed = 1, replicas?: number) {
+  constructor(
+    membersByRegion: Readonly<Record<string, number>>,
+    seed = 1,
+    replicas?: number,
+    cacheBytes = 0,
+  ) {
+    this.#cacheBytes = cacheBytes;
     this.world = new SimulatedWorld(seed);
     const regions = Object.entries(membersByRegion).flatMap(([region, count]) => Array(count).fill(region));
     const members = regions.map((region: string, index): Member => memberOf(index + 1, region));
@@ -87,6 +94,11 @@ export class Lab {
     );
     for (const member of members) this.#add(member);
     this.runFor(100);
+  }
+
+  /** One region whose nodes have a row cache. Others read each row from the disk, where a test may have changed it. */
+  static withCache(members: number): Lab {
+    return new Lab({ eu: members }, 1, undefined, 1024 * 1024);
   }
 
   node(number: number): LabNode {
@@ -196,7 +208,7 @@ export class Lab {
   ): { environment: Environment; replica: PartitionReplica } {
     const hlc = new HybridClock(() => runtime.clock.wallMs());
     let isDirty = false;
-    const settings = { fsync: "always", fsyncIntervalMs: 100, cacheBytes: 0 } as const;
+    const settings = { fsync: "always", fsyncIntervalMs: 100, cacheBytes: this.#cacheBytes } as const;
     const commit = new GroupCommit(store, runtime.timers, settings, {
       beforeCommit: () => {
         if (isDirty) replica.save();

@@ -25,6 +25,10 @@ interface ScanInFlight {
   readonly done: (error: StoreError | undefined, entries: Entry[]) => void;
 }
 
+function nameOf(key: Change["key"]): string {
+  return typeof key === "string" ? key : Buffer.from(key).toString("latin1");
+}
+
 export class ManualStore implements Store {
   readonly #contents = new Map<string, Buffer>();
   readonly #scans: ScanInFlight[] = [];
@@ -34,6 +38,8 @@ export class ManualStore implements Store {
   scansEarly = true;
   /** Of each write so far, whether it was flushed. */
   readonly syncs: boolean[] = [];
+  /** The disk is fast until a test raises `loadsMax`. No load ever ends. */
+  readonly readers = { loadsMax: 0, keysPerLoad: 1, load: (): void => undefined };
   readCount = 0;
   closeCount = 0;
   wholeCompactions = 0;
@@ -61,17 +67,22 @@ export class ManualStore implements Store {
 
   /** Keys of the write in flight. */
   get writing(): string[] {
-    return (this.#write?.changes ?? []).map(({ key }) => Buffer.from(key).toString("latin1"));
+    return (this.#write?.changes ?? []).map(({ key }) => nameOf(key));
   }
 
-  get(key: Uint8Array): Buffer | undefined {
+  get(key: Change["key"]): Buffer | undefined {
     this.readCount++;
-    return this.#contents.get(Buffer.from(key).toString("latin1"));
+    return this.#contents.get(nameOf(key));
   }
 
   /** Puts something there as if by an earlier run. */
   plant(key: string, value: string): void {
     this.#contents.set(key, Buffer.from(value));
+  }
+
+  /** Removes something as a faulty disk would. */
+  lose(key: string): void {
+    this.#contents.delete(key);
   }
 
   scan(range: KeyRange, limit: number, done: ScanInFlight["done"]): void {
@@ -93,7 +104,7 @@ export class ManualStore implements Store {
   /** The write in flight becomes visible, which a store may do long before it calls back. */
   show(): void {
     for (const { key, value } of this.#write?.changes ?? []) {
-      const name = Buffer.from(key).toString("latin1");
+      const name = nameOf(key);
       if (value === undefined) this.#contents.delete(name);
       else this.#contents.set(name, Buffer.from(value));
     }
@@ -136,7 +147,7 @@ export class ManualStore implements Store {
       read: (keys, _bytesMax, done) =>
         done(
           undefined,
-          keys.map((key) => contents.get(Buffer.from(key).toString("latin1"))),
+          keys.map((key) => contents.get(nameOf(key))),
         ),
       scan: () => {
         throw new Error("storage reads only single keys of this snapshot");
@@ -152,7 +163,7 @@ export class ManualStore implements Store {
   }
 
   #entries(range: KeyRange, limit: number): Entry[] {
-    const [from, to] = [range.from, range.to].map((key) => Buffer.from(key).toString("latin1"));
+    const [from, to] = [range.from, range.to].map((key) => nameOf(key));
     return [...this.#contents]
       .filter(([key]) => key >= (from ?? "") && key < (to ?? ""))
       .sort(([a], [b]) => (a < b ? -1 : 1))

@@ -1,16 +1,21 @@
-/** Ranges as a scan reads them: what a partition has next, and pages that are bounded by bytes. */
-import { describe, expect, it } from "vitest";
+/** Ranges as a scan reads them: what a partition has next, and pages that are bounded by bytes. Pages that are compared by a digest. */
+import { describe, expect, it, vi } from "vitest";
+import { VersionVector } from "../../../../src/causality/index.js";
 import {
   afterRowKey,
+  decodeRowKey,
   encodeRowKey,
+  FEATURES,
   type RowKey,
   type RowKeyRange,
   rowKeysOfBucket,
 } from "../../../../src/codec/index.js";
 import { DataType } from "../../../../src/crdt/index.js";
-import type { Outcome } from "../../../../src/replication/index.js";
+import type { Operation, Outcome } from "../../../../src/replication/index.js";
+import { withKnobs } from "../../../../src/runtime/index.js";
 import { putOf } from "../../../../src/simulator/index.js";
 import { Lab } from "../lab.js";
+import { AT_ALL, AT_ONE, listOf, sentBy, updateOf } from "../lab-steps.js";
 
 const NOTHING = Buffer.alloc(0);
 const QUORUM = { consistency: { level: "QUORUM" } } as const;
@@ -100,4 +105,70 @@ it("names the row itself where a replica of an earlier version sends one instead
   replicator.receive = (from, message) =>
     receive(from, message.type === "range-request" ? { ...message, limit: 1 } : message);
   expect(read(lab, bucket(false), 0)).toEqual({ kind: "page", rows: [], upTo: rowKey("a") });
+});
+
+describe("a small set that was read before", () => {
+  const list = listOf(DataType.set);
+  const change = (kind: "add-members" | "remove-members", member: string): Operation =>
+    updateOf(DataType.set, { kind, members: [Buffer.from(member)] });
+
+  function labWithSet(members: number): Lab {
+    const lab = Lab.withCache(members);
+    for (const member of "ab") lab.execute(1, change("add-members", member), AT_ALL);
+    lab.execute(1, list, AT_ALL);
+    return lab;
+  }
+
+  function membersAt(lab: Lab): string[] {
+    const outcome = lab.execute(1, list, AT_ALL);
+    if (outcome.kind !== "page") throw new Error(JSON.stringify(outcome));
+    return outcome.rows.map((row) => String(decodeRowKey(row.rowKey).element[0]));
+  }
+
+  function lastAnswerOf(lab: Lab, member: number): string | undefined {
+    return sentBy(lab, member, "range-reply").at(-1)?.body.kind;
+  }
+
+  it("is not sent again by a replica that has the same rows", () => {
+    const lab = labWithSet(2);
+    expect(lastAnswerOf(lab, 2)).toBe("rows");
+    expect([membersAt(lab), lastAnswerOf(lab, 2)]).toEqual([["a", "b"], "same"]);
+  });
+
+  it.each([
+    ["add-members", "c", ["a", "b", "c"]],
+    ["remove-members", "a", ["b"]],
+  ] as const)("is joined and repaired where one of three replicas has more (%s)", (kind, member, members) => {
+    const lab = labWithSet(3);
+    lab.loses = ({ type }) => type === "delta" || type === "catch-up-request";
+    lab.execute(3, change(kind, member), AT_ONE);
+    expect(membersAt(lab)).toEqual(members);
+    expect([lastAnswerOf(lab, 2), lastAnswerOf(lab, 3)]).toEqual(["same", "rows"]);
+    expect(sentBy(lab, 1, "repair-request").map(({ to }) => to)).toEqual([2]);
+  });
+
+  it("goes on after a page that only the other replica has cut short", () => {
+    const lab = labWithSet(2);
+    lab.loses = ({ type }) => type === "delta" || type === "catch-up-request";
+    lab.execute(2, updateOf(DataType.set, { kind: "add-members", members: [Buffer.from("c")] }), AT_ONE);
+    const pending = lab.begin(1, list, AT_ALL);
+    withKnobs({ "range-page-bytes": 60 }, () => lab.runFor(100));
+    expect(sentBy(lab, 2, "range-reply").at(-1)?.body).toMatchObject({ rows: { length: 2 } });
+    expect(pending.outcome).toMatchObject({ rows: { length: 2 }, upTo: expect.any(String) });
+  });
+
+  it("tells a session what the other replica has seen", () => {
+    const lab = labWithSet(2);
+    lab.loses = ({ type }) => type === "delta" || type === "catch-up-request";
+    lab.execute(2, putOf("elsewhere", "v"), AT_ONE);
+    const outcome = lab.execute(1, list, { ...AT_ALL, session: new VersionVector() });
+    expect(lastAnswerOf(lab, 2)).toBe("same");
+    expect(outcome.kind === "page" && outcome.seen?.get(lab.node(2).environment.actor)).toBe(1);
+  });
+
+  it("is asked of an earlier version without a digest", () => {
+    const lab = labWithSet(2);
+    vi.spyOn(lab.node(1).environment.liveness, "featuresOf").mockReturnValue(FEATURES.samePages - 1);
+    expect([membersAt(lab), lastAnswerOf(lab, 2)]).toEqual([["a", "b"], "rows"]);
+  });
 });

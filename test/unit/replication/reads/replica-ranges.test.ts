@@ -1,9 +1,10 @@
 import { expect, it } from "vitest";
 import { VersionVector } from "../../../../src/causality/index.js";
-import { rowKeysBelow } from "../../../../src/codec/index.js";
+import { encodeRowKey, rowKeysBelow } from "../../../../src/codec/index.js";
+import { DataType } from "../../../../src/crdt/index.js";
 import { ReplicaRanges } from "../../../../src/replication/reads/replica-ranges.js";
 import { Lab } from "../lab.js";
-import { registerRow } from "../lab-steps.js";
+import { keyOf, listOf, membersOf, registerRow, updateOf } from "../lab-steps.js";
 
 it("refuses a range at once when as many wait as may", () => {
   const { environment, replica } = new Lab({ eu: 1 }).node(1);
@@ -28,4 +29,26 @@ it("reads rows before the many questions for next keys that came earlier", () =>
   lab.runFor(1_000);
   expect(answered).toHaveLength(101);
   expect(answered.indexOf(1)).toBeLessThan(10);
+});
+
+it("reads small sets at once up to the bound of a turn, and the others later", () => {
+  const lab = Lab.withCache(1);
+  lab.execute(1, updateOf(DataType.set, { kind: "add-members", members: membersOf(50) }));
+  lab.execute(1, listOf(DataType.set));
+  const { environment, replica } = lab.node(1);
+  const ranges = new ReplicaRanges(environment.timers);
+  const { bucket, key, type } = keyOf(DataType.set);
+  const question = {
+    range: rowKeysBelow(encodeRowKey(type, bucket, key)),
+    limit: 100,
+    against: new VersionVector(),
+  };
+  for (let turn = 0; turn < 2; turn++) {
+    let answers = 0;
+    for (let asked = 0; asked < 500; asked++) ranges.read(replica, question, () => answers++);
+    expect(answers).toBeGreaterThan(10);
+    expect(answers).toBeLessThan(250);
+    lab.runFor(1_000);
+    expect(answers).toBe(500);
+  }
 });
