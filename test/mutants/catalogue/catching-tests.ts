@@ -714,4 +714,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "page-digest-without-its-end": { file: "test/unit/replication/reads/range-read.test.ts" },
   "same-page-same-clock": { file: "test/unit/replication/reads/range-read.test.ts" },
   "page-digest-for-earlier-versions": { file: "test/unit/replication/reads/range-read.test.ts" },
+  "long-list-keeps-its-entry": { file: "test/unit/storage/row-lists.test.ts" },
+  "page-digest-of-keys": { file: "test/unit/replication/reads/range-read.test.ts" },
+  "one-same-page-is-enough": { file: "test/unit/replication/reads/range-read.test.ts" },
 };

@@ -147,6 +147,13 @@ describe("a small set that was read before", () => {
     expect(sentBy(lab, 1, "repair-request").map(({ to }) => to)).toEqual([2]);
   });
 
+  it("is sent again by a replica that has the same members with other dots", () => {
+    const lab = labWithSet(2);
+    lab.loses = ({ type }) => type === "delta" || type === "catch-up-request";
+    lab.execute(2, change("add-members", "a"), AT_ONE);
+    expect([membersAt(lab), lastAnswerOf(lab, 2)]).toEqual([["a", "b"], "rows"]);
+  });
+
   it("goes on after a page that only the other replica has cut short", () => {
     const lab = labWithSet(2);
     lab.loses = ({ type }) => type === "delta" || type === "catch-up-request";
