@@ -41,7 +41,7 @@ export function readRangeRequest(reader: ByteReader): RangeRequest {
 const THOROUGH = 1;
 const WITH_DIGEST = 2;
 
-/** Earlier versions know neither ending. */
+/** A request has one of the two at most, and only for a peer with the feature `thoroughReads` or `samePages`. */
 function readEnding(reader: ByteReader): Pick<RangeRequest, "digest" | "isThorough"> | undefined {
   if (reader.remaining === 0) return undefined;
   const flag = reader.uint8();

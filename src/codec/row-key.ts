@@ -215,7 +215,7 @@ export function rowKeyType(rowKey: string): DataType {
   throw new CodecError(`row type ${type} is unknown`);
 }
 
-/** The type by which a row is read. For a row of a map, it is the type of the leaf. */
+/** The type by which the row of a well-formed key is read. For a row of a map, it is the type of the leaf. */
 export function readTypeOfRow(rowKey: RowKey): DataType {
   const type = rowKeyType(rowKey);
   if (type !== DataType.map) return type;

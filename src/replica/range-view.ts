@@ -15,6 +15,8 @@ const ROWS_MAX = 1_000;
 const TOUCHED_BYTES_MAX = 1024 * 1024;
 /** The key, lengths, stamp and dot of a row. */
 const ROW_OVERHEAD_BYTES = 40;
+/** An answer without rows takes about as long as so many of them. */
+const ANSWER_ROWS = 8;
 
 /** The part of a range that a coordinator asks for. */
 export interface RangeQuestion {
@@ -45,12 +47,12 @@ export function readListedRange(replica: PartitionReplica, question: RangeQuesti
   return rowKeys && answerOf(replica, question, rowKeys);
 }
 
-/** Which part of the work for a full page an answer has taken. */
+/** About which part of the work for a full page an answer has taken. */
 export function partOfPage(body: RangeBody): number {
   const rows = body.kind === "rows" ? body.rows : [];
   let bytes = 0;
   for (const row of rows) bytes += bytesOf(row);
-  return Math.max((rows.length + 1) / ROWS_MAX, bytes / BYTES_MAX);
+  return Math.max((rows.length + ANSWER_ROWS) / ROWS_MAX, bytes / BYTES_MAX);
 }
 
 function rowsMaxOf({ limit }: RangeQuestion): number {

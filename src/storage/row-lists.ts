@@ -35,10 +35,13 @@ export class RowLists {
     for (const beginning of beginningsOfKey(from)) {
       const text = to <= endBelow(beginning) ? this.#read(beginning) : undefined;
       if (text === undefined) continue;
-      const all = restsIn(text).map((rest) => (beginning + rest) as StoreKey);
-      const isWhole = from === beginning && to === endBelow(beginning);
-      const keys = isWhole ? all : all.filter((key) => key >= from && key < to);
-      return (isReverse === true ? keys.reverse() : keys).slice(0, limit);
+      // The beginning may be long, so only the rows that are returned get it.
+      const [low, high] = [from.slice(beginning.length), to.slice(beginning.length)];
+      const isToEnd = to === endBelow(beginning);
+      if (!isToEnd && !to.startsWith(beginning)) return [];
+      const rests = restsIn(text).filter((rest) => rest >= low && (isToEnd || rest < high));
+      if (isReverse === true) rests.reverse();
+      return rests.slice(0, limit).map((rest) => (beginning + rest) as StoreKey);
     }
     return undefined;
   }
@@ -59,7 +62,6 @@ export class RowLists {
     let changed: Map<StoreKey, Set<string>> | undefined;
     for (const { key, value } of rows)
       for (const beginning of beginningsOfKey(key)) {
-        if (beginning.length === key.length) continue;
         const rest = key.slice(beginning.length);
         const rests = changed?.get(beginning) ?? this.#outdatedBy(beginning, rest, value !== undefined);
         if (rests === undefined) continue;

@@ -15,7 +15,7 @@ import { knob, type Timers } from "../../runtime/index.js";
 import { type Fill, Semaphore } from "../bounds.js";
 
 const PLACES = 4;
-/** What is read at once in one turn takes at most as long as so many full pages. */
+/** What is read at once in one turn is about as much work as so many full pages. */
 const TURN_PAGES = 4;
 /** Scans of a large cluster ask for fewer ranges than this, unless the answers come too late for them. */
 const WAITING_MAX = 4_096;

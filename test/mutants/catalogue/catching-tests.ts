@@ -717,4 +717,5 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "long-list-keeps-its-entry": { file: "test/unit/storage/row-lists.test.ts" },
   "page-digest-of-keys": { file: "test/unit/replication/reads/range-read.test.ts" },
   "one-same-page-is-enough": { file: "test/unit/replication/reads/range-read.test.ts" },
+  "same-page-same-removals": { file: "test/unit/replication/reads/range-read.test.ts" },
 };

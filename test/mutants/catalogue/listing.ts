@@ -116,6 +116,18 @@ export const LISTING: readonly Mutant[] = [
     edits: [{ file: RANGE_READ, find: "{ ...own, clock: body.clock, touched", replace: "{ ...own, touched" }],
   },
   {
+    name: "same-page-same-removals",
+    rule: "14",
+    why: "a replica with the same page knows of the same removals",
+    edits: [
+      {
+        file: RANGE_READ,
+        find: "clock: body.clock, touched: body.touched }",
+        replace: "clock: body.clock }",
+      },
+    ],
+  },
+  {
     name: "one-same-page-is-enough",
     rule: "16",
     why: "if one replica has the same page, so have the others",

@@ -56,6 +56,7 @@ it("knows the rows of a map after one scan, and every part of them", () => {
   expect(listed(f, rowKeysBelow(rowKey("k", "b")))).toEqual([B]);
   expect(listed(f, afterRowKey(WHOLE, rowKey("k", "a")), 1)).toEqual([B]);
   expect(listed(f, { ...WHOLE, isReverse: true }, 2)).toEqual([C, B]);
+  expect(listed(f, { ...WHOLE, to: rowKey("j", "z") })).toEqual([]);
   expect(listed(f, { ...WHOLE, to: rowKeysBelow(rowKey("k2")).to })).toBeUndefined();
 });
 
@@ -82,6 +83,27 @@ it.each<[string, RowKeyRange, number]>([
   const f = withRows(A, B, C);
   scan(f, range, limit);
   expect(listed(f)).toBeUndefined();
+});
+
+it("learns nothing from a scan backwards", () => {
+  const f = withRows(A);
+  f.commit.scanKeys(rowsWithin(PARTITION, { ...WHOLE, isReverse: true }), 100, "durable", () => undefined);
+  f.store.answerScan();
+  expect(listed(f)).toBeUndefined();
+});
+
+it("keeps no list with a damaged key that it could not tell from two", () => {
+  const f = withRows(`${A}\x00\x02` as StoreKey, B);
+  scan(f);
+  expect(listed(f)).toBeUndefined();
+});
+
+it("enters a row that is written without a look at the one before", () => {
+  const f = withRows(A);
+  scan(f);
+  f.commit.put(B, Buffer.from("copied"));
+  f.flush();
+  expect(listed(f)).toEqual([A, B]);
 });
 
 it("shows a write once it is durable, and to the pending view before", () => {

@@ -154,6 +154,17 @@ describe("a small set that was read before", () => {
     expect([membersAt(lab), lastAnswerOf(lab, 2)]).toEqual([["a", "b"], "rows"]);
   });
 
+  it("takes no removal for a loss that only a replica with the same page knows of", () => {
+    const lab = labWithSet(3);
+    lab.loses = ({ type }, _from, to) => (type === "delta" && to === 1) || type === "catch-up-request";
+    lab.execute(2, change("add-members", "c"), AT_ONE);
+    lab.runFor(50);
+    lab.loses = ({ type }) => type === "delta" || type === "catch-up-request";
+    lab.execute(2, change("remove-members", "c"), AT_ONE);
+    expect(membersAt(lab)).toEqual(["a", "b"]);
+    expect([lastAnswerOf(lab, 2), lastAnswerOf(lab, 3)]).toEqual(["same", "rows"]);
+  });
+
   it("goes on after a page that only the other replica has cut short", () => {
     const lab = labWithSet(2);
     lab.loses = ({ type }) => type === "delta" || type === "catch-up-request";
