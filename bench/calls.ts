@@ -31,6 +31,7 @@ const { against, keys, only, rounds, seconds } = calledWith((words) =>
   }>(),
 );
 const IN_FLIGHT = 64;
+const HOUR_MS = 3_600_000;
 const VALUE = "twenty bytes of text";
 
 /** @param number counts the calls of this kind */
@@ -75,6 +76,10 @@ const KINDS: readonly Kind[] = [
     }),
   },
   { name: "register, put", on: (db, bucket) => ({ call: (key) => db.register(bucket).put(key, VALUE) }) },
+  {
+    name: "register, put that expires",
+    on: (db, bucket) => ({ call: (key) => db.register(bucket).put(key, VALUE, { ttlMs: HOUR_MS }) }),
+  },
   { name: "counter, add", on: (db, bucket) => ({ call: (key) => db.counter(bucket).add(key) }) },
   setKind(3),
   setKind(20),

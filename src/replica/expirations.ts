@@ -83,14 +83,17 @@ export class Expirations {
 
   /**
    * Replaces the entry of a row in the batch of this turn. The times say when the row expired before and expires now; 0
-   * is never.
+   * is never. Nothing is read: entries are neither cached nor prefetched, so each write of such a row would wait for the store.
    */
   replace(rowKey: RowKey, beforeMs: number, afterMs: number): void {
     if (beforeMs === afterMs) return;
-    if (beforeMs > 0) this.#commit.write(expirationKey(this.#partition, beforeMs, rowKey), undefined);
+    if (beforeMs > 0) {
+      const former = expirationKey(this.#partition, beforeMs, rowKey);
+      this.#commit.remove(former, former.length);
+    }
     if (afterMs === 0) return;
     if (beforeMs === 0) this.newRows++;
-    this.#commit.write(expirationKey(this.#partition, afterMs, rowKey), EMPTY);
+    this.#commit.put(expirationKey(this.#partition, afterMs, rowKey), EMPTY);
     this.#nextMs = Math.min(this.#nextMs, afterMs);
     if (this.#passed !== undefined && afterMs < this.passedMs)
       this.#passed = { ...this.#passed, soonestMs: afterMs };
@@ -103,13 +106,13 @@ export class Expirations {
       this.replace(rowKey, 0, expiresAtMs);
   }
 
-  /** Counts the entries on disk up to a limit. If `nowMs` is given, only those that have expired by then. */
+  /** Counts the entries up to a limit. If `nowMs` is given, only those that have expired by then. */
   count(
     nowMs: number | undefined,
     limit: number,
     done: (error: Error | undefined, count: number) => void,
   ): void {
-    this.#commit.scanKeys(expirationRange(this.#partition, nowMs), limit, "durable", (error, keys) =>
+    this.#commit.scanKeys(expirationRange(this.#partition, nowMs), limit, "pending", (error, keys) =>
       done(error, keys.length),
     );
   }

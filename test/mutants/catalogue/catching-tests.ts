@@ -718,4 +718,5 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "page-digest-of-keys": { file: "test/unit/replication/reads/range-read.test.ts" },
   "one-same-page-is-enough": { file: "test/unit/replication/reads/range-read.test.ts" },
   "same-page-same-removals": { file: "test/unit/replication/reads/range-read.test.ts" },
+  "expiry-entries-are-read-first": { file: "test/unit/replica/expirations.test.ts" },
 };

@@ -171,4 +171,16 @@ export const PREFETCHING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "expiry-entries-are-read-first",
+    rule: "large stores",
+    why: "an entry of the index is written like a row",
+    edits: [
+      {
+        file: "src/replica/expirations.ts",
+        find: "this.#commit.put(expirationKey(",
+        replace: "this.#commit.write(expirationKey(",
+      },
+    ],
+  },
 ];

@@ -1,8 +1,10 @@
 import { describe, expect, it } from "vitest";
 import { DataType } from "../../../src/crdt/index.js";
+import { Expirations } from "../../../src/replica/expirations.js";
 import { rowExpiryMs } from "../../../src/replica/index.js";
 import { expirationKey } from "../../../src/storage/index.js";
 import { A, B, live } from "../crdt/row-builders.js";
+import { CommitFixture } from "../storage/commit-fixture.js";
 import { PARTITION, ReplicaFixture, rowKeyOf } from "./replica-fixture.js";
 import { answerOf, failNextScan, keysOfKind } from "./replica-probes.js";
 
@@ -57,6 +59,20 @@ describe("the index of expirations", () => {
     f.put(EARLY, "v");
     f.settle();
     expect(keysOfKind(f, "x")).toEqual([expirationKey(PARTITION, 3_000, LATE)]);
+  });
+
+  it("reads nothing from the store when an entry comes, moves and goes", () => {
+    const f = new CommitFixture();
+    const expirations = new Expirations(PARTITION, f.commit);
+    for (const [beforeMs, afterMs] of [
+      [0, 1_000],
+      [1_000, 2_000],
+      [2_000, 0],
+    ] as const) {
+      expirations.replace(LATE, beforeMs, afterMs);
+      f.flush();
+    }
+    expect([f.store.syncs.length, f.store.readCount]).toEqual([3, 0]);
   });
 
   it("knows the soonest time after a search, and lowers it for a row that expires sooner", () => {
