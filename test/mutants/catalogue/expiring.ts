@@ -100,8 +100,8 @@ export const EXPIRING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replica/expirations.ts",
-        find: "    if (beforeMs > 0) this.#commit.write(expirationKey(this.#partition, beforeMs, rowKey), undefined);\n",
-        replace: "",
+        find: "if (beforeMs > 0) {",
+        replace: "if (beforeMs < 0) {",
       },
     ],
   },
