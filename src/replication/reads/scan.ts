@@ -42,8 +42,10 @@ const DOUBLINGS = 4;
 const ROWS_MAX = 256;
 /** A page ends after so many rounds of reading, however few rows they have found: a caller that waits may go elsewhere, and would begin anew there. */
 const REFILLS_MAX = 8;
-/** The page size for sets and maps, where a longer page would mostly hold more rows of the same key. */
-const ELEMENTS_MAX = 16;
+/** The page size for sets and maps, at most. A read costs about as much as so many rows. */
+const ELEMENTS_MAX = 64;
+/** The same once longer pages have mostly held more rows of the same key. */
+const LARGE_KEY_ELEMENTS = 16;
 /** Amid expired elements, a round may read so many of all partitions together. */
 const EXPIRED_ELEMENTS = 4_096;
 /** The approximate size of what is read at the same time, and of what waits in memory. */
@@ -104,6 +106,8 @@ export class Scan {
   #refills = 0;
   #hasBegun = false;
   #hasMetLargeRows = false;
+  /** Of the pages with more than `LARGE_KEY_ELEMENTS`: how many more had several keys than had one. */
+  #longPagesWorth = 0;
   /** Rows that are merged and not returned yet. */
   #ready: PageRow[] = [];
   #heldBytes = 0;
@@ -315,9 +319,10 @@ export class Scan {
   #rowsOfPage(limit: number, sources: readonly Source[]): number {
     if (this.#hasElements && sources[0]?.wasPageEmpty === true) {
       const share = Math.floor(EXPIRED_ELEMENTS / sources.length);
-      return knob("scan-page-rows", Math.min(ROWS_MAX, Math.max(ELEMENTS_MAX, share)));
+      return knob("scan-page-rows", Math.min(ROWS_MAX, Math.max(LARGE_KEY_ELEMENTS, share)));
     }
-    const rowsMax = knob("scan-page-rows", this.#hasElements ? ELEMENTS_MAX : ROWS_MAX);
+    const elementsMax = this.#longPagesWorth < 0 ? LARGE_KEY_ELEMENTS : ELEMENTS_MAX;
+    const rowsMax = knob("scan-page-rows", this.#hasElements ? elementsMax : ROWS_MAX);
     const rowsMin = ROWS_MIN * 2 ** Math.min(DOUBLINGS, this.#refills - 1);
     return Math.min(rowsMax, Math.max(rowsMin, Math.ceil((2 * limit) / this.#sources.length)));
   }
@@ -329,6 +334,7 @@ export class Scan {
     // one by one.
     this.#rows += Math.max(1, rows.length);
     const kept = this.#hasElements ? firstOfEachKey(rows) : rows;
+    if (rows.length > LARGE_KEY_ELEMENTS) this.#longPagesWorth += kept.length > 1 ? 1 : -1;
     source.rows.push(...kept);
     this.#heldBytes += memoryOf(kept);
     source.upTo = upTo;

@@ -165,6 +165,24 @@ describe("a scan", () => {
     expect(partitions.rowsRead).toBeLessThanOrEqual(20 * 16);
   });
 
+  it.each([
+    { members: 20, readsOfKey: 0.3, rowsOfKey: 30 },
+    { members: 200, readsOfKey: 1.1, rowsOfKey: 17 },
+  ])("of sets with $members members fits its pages to them", ({ members, readsOfKey, rowsOfKey }) => {
+    const keys = Array.from({ length: 400 }, (_, index) => `set${index}`);
+    const partitions = new Partitions([
+      keys.flatMap((key) => Array.from({ length: members }, (_, member) => elementKey(key, member))),
+    ]);
+    let reads = 0;
+    const scan = new Scan([0], bucket(false, DataType.set), (partition, range, limit, done) => {
+      reads++;
+      done(partitions.read(partition, range, limit));
+    });
+    expect(scanAll(scan, 100).length).toBe(keys.length);
+    expect(reads / keys.length).toBeLessThan(readsOfKey);
+    expect(partitions.rowsRead / keys.length).toBeLessThan(rowsOfKey);
+  });
+
   it("of large values reads what it hands out and little more, from the first row on", () => {
     const bytes = 1024 * 1024;
     const keys = Array.from({ length: 300 }, (_, index) => rowKey(`k${String(index).padStart(3, "0")}`));
