@@ -84,20 +84,27 @@ export function adminCommand(): Command {
       if (outcome.nodesMissed.length > 0) process.exitCode = EXIT.unavailable;
     });
 
-  verb(command, "digest", "digests of a node's live data; of several nodes, whether they hold the same")
-    .addHelpText("after", DIGEST_HELP)
-    .action(async (options: EndpointOptions, self: Command) => {
-      const endpoints = endpointsOf(options);
-      checkCount(endpoints);
-      const timeoutMs = self.getOptionValueSource("timeout") === "default" ? undefined : options.timeout;
-      const digests = await fetchDigests(endpoints, options, timeoutMs);
-      const [only, ...more] = digests;
-      if (only !== undefined && more.length === 0)
-        return print(options, only, digestText, ({ partitions, all }) => ({ partitions, all }));
-      const comparison = compareDigests(endpoints, digests);
-      print(options, comparison, (each) => `${coverageText(each)}\n\n${comparisonText(each)}`);
-      if (!comparison.equal) process.exitCode = EXIT.failed;
-    });
+  const digest = verb(
+    command,
+    "digest",
+    "digests of a node's live data; of several nodes, whether they hold the same",
+  );
+  for (const option of digest.options.filter(({ long }) => long === "--timeout")) {
+    option.description = "time limit of the whole digest in milliseconds";
+    option.defaultValueDescription = "none";
+  }
+  digest.addHelpText("after", DIGEST_HELP).action(async (options: EndpointOptions, self: Command) => {
+    const endpoints = endpointsOf(options);
+    checkCount(endpoints);
+    const timeoutMs = self.getOptionValueSource("timeout") === "default" ? undefined : options.timeout;
+    const digests = await fetchDigests(endpoints, options, timeoutMs);
+    const [only, ...more] = digests;
+    if (only !== undefined && more.length === 0)
+      return print(options, only, digestText, ({ partitions, all }) => ({ partitions, all }));
+    const comparison = compareDigests(endpoints, digests);
+    print(options, comparison, (each) => `${coverageText(each)}\n\n${comparisonText(each)}`);
+    if (!comparison.equal) process.exitCode = EXIT.failed;
+  });
   command.addCommand(initCommand());
   command.addCommand(whoamiCommand());
   command.addCommand(userCommand());
