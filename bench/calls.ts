@@ -88,6 +88,14 @@ const KINDS: readonly Kind[] = [
   mapKind("map of 90, get", 90),
   mapKind("map of 20, four gets and a put", 20, 5),
   {
+    name: "scan of 5 keys under a tag",
+    on: (db, bucket) => ({
+      fill: (key) =>
+        db.register(bucket).putMany(namesOf(5).map((name) => ({ key: `{${key}}${name}`, value: VALUE }))),
+      call: (key) => Array.fromAsync(db.register(bucket).scan({ prefix: `{${key}}` })),
+    }),
+  },
+  {
     name: "map, get of a new key",
     on: (db, bucket) => ({ call: (_, number) => db.map(bucket).get(keyOf(number)) }),
   },

@@ -419,7 +419,7 @@ export interface RangeReply {
 }
 
 /** The replica's page has the digest of the request, so its rows and its end are left out. */
-export interface SamePage extends Pick<RangeRows, "clock" | "touched"> {
+interface SamePage extends Pick<RangeRows, "clock" | "touched"> {
   readonly kind: "same";
 }
 

@@ -9,7 +9,8 @@
  *
  * A row can be returned only when the next key of every partition is known. If rows are large, or their size is still
  * unknown, the scan therefore first asks each partition for the key of its next row, and then reads the rows in the
- * order in which it returns them. For small rows, that would only cost a round trip.
+ * order in which it returns them. For small rows, that would only cost a round trip. A scan of one partition reads whole pages
+ * from the start, because the replicas bound the bytes of each page.
  */
 
 import {
@@ -114,11 +115,10 @@ export class Scan {
 
   /** @param isFar whether reads wait for other regions */
   constructor(partitions: readonly number[], range: RowKeyRange, read: ReadPage, isFar = false) {
-    const isNamed = partitions.length === 1;
     this.#sources = partitions.map((partition) => ({
       partition,
       left: range,
-      isNamed,
+      isNamed: false,
       rows: [],
       upTo: undefined,
       wasPageEmpty: false,
@@ -177,7 +177,7 @@ export class Scan {
       if (next === undefined) continue;
       source.rows = [];
       source.left = fromRowKey(this.#range, next.rowKey);
-      source.isNamed = merged === undefined || this.#sources.length === 1;
+      source.isNamed = merged === undefined;
       source.upTo = undefined;
     }
     this.#ready = [];
@@ -195,7 +195,7 @@ export class Scan {
   /** The row up to which all partitions were read. There is none where of a partition only the next row is known. */
   get #passed(): RowKey | undefined {
     const next = this.#hindmost;
-    return next?.isNamed === true && this.#sources.length > 1 ? undefined : next?.upTo;
+    return next?.isNamed === true ? undefined : next?.upTo;
   }
 
   /** The partition whose unread keys come first. Undefined if all are read to their end. */
@@ -268,6 +268,10 @@ export class Scan {
    */
   #refill(limit: number, done: (failure: Failure | undefined) => void): void {
     const unread = this.#sources.filter(({ left }) => left !== undefined);
+    if (this.#sources.length === 1) {
+      this.#refills++;
+      return this.#readEach(unread, this.#rowsOfPage(limit, unread), done);
+    }
     const unnamed = this.#areSmall ? [] : unread.filter(({ isNamed }) => !isNamed);
     if (unnamed.length > 0) return this.#readEach(unnamed, 0, done);
     const due = unread
@@ -340,7 +344,7 @@ export class Scan {
     source.upTo = upTo;
     source.wasPageEmpty = rows.length === 0;
     source.left = upTo === undefined ? undefined : this.#rangeBehind(range, upTo, rows.at(-1));
-    source.isNamed = this.#sources.length === 1;
+    source.isNamed = false;
   }
 
   #rangeBehind(range: RowKeyRange, upTo: RowKey, last: PageRow | undefined): RowKeyRange {

@@ -719,4 +719,5 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "one-same-page-is-enough": { file: "test/unit/replication/reads/range-read.test.ts" },
   "same-page-same-removals": { file: "test/unit/replication/reads/range-read.test.ts" },
   "expiry-entries-are-read-first": { file: "test/unit/replica/expirations.test.ts" },
+  "one-partition-row-by-row": { file: "test/unit/replication/reads/scan.test.ts" },
 };

@@ -1,4 +1,4 @@
-/** Mistakes in reading small sets and maps from memory, and in comparing their pages by a digest. */
+/** Mistakes in reading small sets and maps from memory, in comparing their pages by a digest, and in short scans. */
 import type { Mutant } from "../mutant.js";
 
 const LISTS = "src/storage/row-lists.ts";
@@ -124,6 +124,18 @@ export const LISTING: readonly Mutant[] = [
         file: RANGE_READ,
         find: "clock: body.clock, touched: body.touched }",
         replace: "clock: body.clock }",
+      },
+    ],
+  },
+  {
+    name: "one-partition-row-by-row",
+    rule: "scans",
+    why: "rows may be large in a single partition, too",
+    edits: [
+      {
+        file: "src/replication/reads/scan.ts",
+        find: "this.#sources.length === 1",
+        replace: "this.#sources.length === 0",
       },
     ],
   },

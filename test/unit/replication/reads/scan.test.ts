@@ -162,7 +162,7 @@ describe("a scan", () => {
       done(partitions.read(partition, range, limit)),
     );
     expect(scanAll(scan, 100).length).toBe(20);
-    expect(partitions.rowsRead).toBeLessThanOrEqual(20 * 16);
+    expect(partitions.rowsRead).toBeLessThanOrEqual(20 * 20);
   });
 
   it.each([
@@ -559,5 +559,19 @@ it("ends a page after one round of reading if its caller has waited long enough"
     (page) => pages.push(page),
     () => true,
   );
-  expect(pages).toEqual([{ rows: [], isEnd: false, upTo: keys[0] }]);
+  expect(pages).toEqual([{ rows: [], isEnd: false, upTo: keys[partitions.rowsRead - 1] }]);
+  expect(partitions.rowsRead).toBe(partitions.largestPage);
+});
+
+it("reads the few rows of one partition at once", () => {
+  const keys = [..."abcdefgh"].map(rowKey);
+  const partitions = new Partitions([keys]);
+  let reads = 0;
+  const scan = new Scan([0], bucket(false), (partition, range, limit, done) => {
+    reads++;
+    done(partitions.read(partition, range, limit));
+  });
+  const pages: unknown[] = [];
+  scan.next(100, (page) => pages.push(page));
+  expect([reads, pages]).toMatchObject([1, [{ rows: { length: keys.length }, isEnd: true }]]);
 });
