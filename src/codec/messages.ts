@@ -408,7 +408,7 @@ export interface RangeRequest {
   readonly against: VersionVector;
   /** See `CoordinatorRow`. */
   readonly isThorough?: boolean | undefined;
-  /** The `pageDigest` of the coordinator's own page. Only for peers with the feature `samePages`, and not with a thorough look. */
+  /** The `pageDigest` of the coordinator's own page. Only for peers with the feature `samePages`. */
   readonly digest?: bigint | undefined;
 }
 

@@ -5,8 +5,11 @@ import { readOptionalRowKey, readRows, writeOptionalRowKey, writeRows } from "./
 import { readVector, writeVector } from "./causal.js";
 import { digestOf } from "./hash.js";
 import type { RangeReply, RangeRequest, RangeRows } from "./messages.js";
-import { writeThorough } from "./read-codec.js";
 import { checkedRowKey, type RowKey } from "./row-key.js";
+
+/** The flags at the end of a request. Their byte is left out if none is set, because earlier versions expect none. */
+const THOROUGH = 1;
+const HAS_DIGEST = 2;
 
 export function writeRangeRequest(writer: ByteWriter, message: RangeRequest): void {
   writer.varint(message.id);
@@ -16,9 +19,10 @@ export function writeRangeRequest(writer: ByteWriter, message: RangeRequest): vo
   writer.uint8(message.range.isReverse ? 1 : 0);
   writer.varint(message.limit);
   writeVector(writer, message.against);
-  if (message.digest === undefined) return writeThorough(writer, message);
-  writer.uint8(WITH_DIGEST);
-  writer.uint64(message.digest);
+  const { digest, isThorough } = message;
+  const flags = (isThorough === true ? THOROUGH : 0) | (digest === undefined ? 0 : HAS_DIGEST);
+  if (flags !== 0) writer.uint8(flags);
+  if (digest !== undefined) writer.uint64(digest);
 }
 
 export function readRangeRequest(reader: ByteReader): RangeRequest {
@@ -34,20 +38,19 @@ export function readRangeRequest(reader: ByteReader): RangeRequest {
     },
     limit: reader.varint(),
     against: readVector(reader),
-    ...readEnding(reader),
+    ...readFlagged(reader),
   };
 }
 
-const THOROUGH = 1;
-const WITH_DIGEST = 2;
-
-/** A request has one of the two at most, and only for a peer with the feature `thoroughReads` or `samePages`. */
-function readEnding(reader: ByteReader): Pick<RangeRequest, "digest" | "isThorough"> | undefined {
+function readFlagged(reader: ByteReader): Pick<RangeRequest, "digest" | "isThorough"> | undefined {
   if (reader.remaining === 0) return undefined;
-  const flag = reader.uint8();
-  if (flag === THOROUGH) return { isThorough: true };
-  if (flag === WITH_DIGEST) return { digest: reader.uint64() };
-  throw new CodecError("a request ends with an unknown flag");
+  const flags = reader.uint8();
+  if (flags === 0 || flags > (THOROUGH | HAS_DIGEST))
+    throw new CodecError("a request ends with an unknown flag");
+  return {
+    ...(flags & THOROUGH ? { isThorough: true } : {}),
+    ...(flags & HAS_DIGEST ? { digest: reader.uint64() } : {}),
+  };
 }
 
 const ROWS = 0;

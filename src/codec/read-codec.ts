@@ -49,7 +49,7 @@ function readAskerRow(reader: ByteReader): CoordinatorRow | undefined {
 }
 
 /** The last byte of a request. Earlier versions know none. */
-export function writeThorough(writer: ByteWriter, { isThorough }: Pick<CoordinatorRow, "isThorough">): void {
+function writeThorough(writer: ByteWriter, { isThorough }: Pick<CoordinatorRow, "isThorough">): void {
   if (isThorough === true) writer.uint8(1);
 }
 

@@ -94,6 +94,7 @@ export class RangeRead {
   readonly #reference: VersionVector;
   /** This node's page, once it was read. */
   #own: Answer | undefined;
+  #ownDigest: bigint | undefined;
 
   constructor(
     environment: Environment,
@@ -129,8 +130,9 @@ export class RangeRead {
     const { calls, liveness } = this.#environment;
     const { limit, range, replica } = this.#plan;
     const isThorough = asksThoroughly(this.#environment, this.#plan, member);
-    const own = !isThorough && liveness.featuresOf(member) >= FEATURES.samePages ? this.#own : undefined;
-    const question = { range, limit, against: this.#reference, isThorough, digest: own && pageDigest(own) };
+    const own = liveness.featuresOf(member) >= FEATURES.samePages ? this.#own : undefined;
+    if (own !== undefined) this.#ownDigest ??= pageDigest(own);
+    const question = { range, limit, against: this.#reference, isThorough, digest: own && this.#ownDigest };
     return calls.call(
       member,
       "range-reply",

@@ -348,7 +348,7 @@ export const MESSAGES: { readonly [T in Message["type"]]: fc.Arbitrary<Extract<M
         limit: anyVarint,
         against: anyVector,
       }),
-      fc.oneof(fc.constantFrom({}, { isThorough: true }), fc.record({ digest: anyHlc })),
+      fc.record({ isThorough: fc.constant(true), digest: anyHlc }, { requiredKeys: [] }),
     )
     .map(([request, ending]) => ({ ...request, ...ending })),
   "range-reply": fc.record({ type: fc.constant("range-reply"), id: anyVarint, body: anyRangeBody }),
