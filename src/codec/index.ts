@@ -153,7 +153,6 @@ export {
 export {
   afterKey,
   afterRowKey,
-  beginningLengths,
   checkedRowKey,
   decodeRowKey,
   encodeRowKey,
@@ -161,6 +160,7 @@ export {
   isReceipt,
   keyOfRow,
   namesOfRow,
+  prefixLengths,
   type RowKey,
   type RowKeyRange,
   readTypeOfRow,

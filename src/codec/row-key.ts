@@ -77,11 +77,11 @@ export function rowKeysBelow(beginning: RowKey): RowKeyRange {
 }
 
 /**
- * Where the whole parts of a row key end, from the key of its set or map on. Undefined for the other types, which have one row for a key.
+ * The lengths of the prefixes that end with the key of a set or map, and with each part after it. Undefined for the other types.
  *
  * @param text has the row key, or an end of a range, from `at` on
  */
-export function beginningLengths(text: string, at: number): number[] | undefined {
+export function prefixLengths(text: string, at: number): number[] | undefined {
   const type = text.charCodeAt(at);
   if (type !== DataType.set && type !== DataType.map) return undefined;
   const lengths: number[] = [];

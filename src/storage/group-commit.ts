@@ -408,7 +408,7 @@ export class GroupCommit {
       if (this.#state === "closed" || this.#state === "failed") return;
       if (error !== undefined) return this.#readFailed(error);
       if (isRow(range.from)) this.#cache.forget(range);
-      for (const scan of this.#scans) scan.mayHaveCleared = true;
+      for (const scan of this.#scans) scan.overlapsClear = true;
       this.#forgetLast();
       this.#clearRanges(clear);
     });
@@ -431,7 +431,7 @@ export class GroupCommit {
         scan.take(stored, entries.length === limit);
         this.prefetcher.after(scan.rowsOf(stored), () => {
           const keys = this.#present(scan, view);
-          if (scan.isComplete && view === "durable" && !scan.mayHaveCleared)
+          if (scan.isComplete && view === "durable" && !scan.overlapsClear)
             this.#lists.offer(scan.range, keys);
           if (keys.length >= limit || scan.isComplete) done(undefined, keys.slice(0, limit));
           else this.#scanOn(scan, limit, view, done);

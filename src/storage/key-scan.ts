@@ -18,7 +18,7 @@ export class KeyScan {
   #upTo: StoreKey | undefined;
   #isComplete = false;
   /** A range was cleared meanwhile, and the store may have answered with keys of it. */
-  mayHaveCleared = false;
+  overlapsClear = false;
 
   get #isReverse(): boolean {
     return this.range.isReverse === true;

@@ -1,6 +1,6 @@
 /**
  * A cache of durable records by key, bounded in bytes. The least recently used records are dropped first. It also
- * remembers that a key is absent, because the first write of a new key has to know that.
+ * remembers that a key is absent, because the first write of a new key has to know that. `RowLists` keeps its entries here, too.
  *
  * Keys and records lie one after the other in slabs, like a log. A record that is used again moves to the end, unless it is in
  * the younger half. When there is no room, the oldest slab is dropped with all records that were not moved out of it. A

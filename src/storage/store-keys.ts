@@ -24,13 +24,7 @@
  * store key is a string of code units below 256, like a row key.
  */
 import type { Actor, Dot } from "../causality/index.js";
-import {
-  beginningLengths,
-  latin1OfHex,
-  type RowKey,
-  type RowKeyRange,
-  rowKeysBelow,
-} from "../codec/index.js";
+import { latin1OfHex, prefixLengths, type RowKey, type RowKeyRange, rowKeysBelow } from "../codec/index.js";
 
 export type StoreKey = string & { readonly __storeKey: unique symbol };
 
@@ -205,20 +199,17 @@ export function rowsWithin(partition: number, { from, to, isReverse }: RowKeyRan
   return { from: rowStoreKey(partition, from), to: rowStoreKey(partition, to), isReverse };
 }
 
-/**
- * The beginnings that a key of a set or map shares with other rows, the shortest first; see `beginningLengths`. Keys of other kinds and
- * types have none.
- */
-export function beginningsOfKey(key: StoreKey): readonly StoreKey[] {
-  const lengths = isRow(key) ? beginningLengths(key, ROW_KEY_AT) : undefined;
+/** The prefixes of whole parts that a row of a set or map has, the shortest first. Other keys have none. */
+export function prefixesOfKey(key: StoreKey): readonly StoreKey[] {
+  const lengths = isRow(key) ? prefixLengths(key, ROW_KEY_AT) : undefined;
   return lengths?.map((length) => key.slice(0, length) as StoreKey) ?? NO_KEYS;
 }
 
 const NO_KEYS: readonly StoreKey[] = [];
 
-/** The end of the range of all rows below a beginning. */
-export function endBelow(beginning: StoreKey): StoreKey {
-  return rowKeysBelow(beginning as string as RowKey).to as string as StoreKey;
+/** The end of the range of all rows with such a prefix. */
+export function prefixEnd(prefix: StoreKey): StoreKey {
+  return rowKeysBelow(prefix as string as RowKey).to as string as StoreKey;
 }
 
 /** The marks of rows whose `ahead` is not empty. */

@@ -84,27 +84,22 @@ export function adminCommand(): Command {
       if (outcome.nodesMissed.length > 0) process.exitCode = EXIT.unavailable;
     });
 
-  const digest = verb(
-    command,
-    "digest",
-    "digests of a node's live data; of several nodes, whether they hold the same",
-  );
-  for (const option of digest.options.filter(({ long }) => long === "--timeout")) {
-    option.description = "time limit of the whole digest in milliseconds";
-    option.defaultValueDescription = "none";
-  }
-  digest.addHelpText("after", DIGEST_HELP).action(async (options: EndpointOptions, self: Command) => {
-    const endpoints = endpointsOf(options);
-    checkCount(endpoints);
-    const timeoutMs = self.getOptionValueSource("timeout") === "default" ? undefined : options.timeout;
-    const digests = await fetchDigests(endpoints, options, timeoutMs);
-    const [only, ...more] = digests;
-    if (only !== undefined && more.length === 0)
-      return print(options, only, digestText, ({ partitions, all }) => ({ partitions, all }));
-    const comparison = compareDigests(endpoints, digests);
-    print(options, comparison, (each) => `${coverageText(each)}\n\n${comparisonText(each)}`);
-    if (!comparison.equal) process.exitCode = EXIT.failed;
-  });
+  withDigestTimeout(
+    verb(command, "digest", "digests of a node's live data; of several nodes, whether they hold the same"),
+  )
+    .addHelpText("after", DIGEST_HELP)
+    .action(async (options: EndpointOptions, self: Command) => {
+      const endpoints = endpointsOf(options);
+      checkCount(endpoints);
+      const timeoutMs = self.getOptionValueSource("timeout") === "default" ? undefined : options.timeout;
+      const digests = await fetchDigests(endpoints, options, timeoutMs);
+      const [only, ...more] = digests;
+      if (only !== undefined && more.length === 0)
+        return print(options, only, digestText, ({ partitions, all }) => ({ partitions, all }));
+      const comparison = compareDigests(endpoints, digests);
+      print(options, comparison, (each) => `${coverageText(each)}\n\n${comparisonText(each)}`);
+      if (!comparison.equal) process.exitCode = EXIT.failed;
+    });
   command.addCommand(initCommand());
   command.addCommand(whoamiCommand());
   command.addCommand(userCommand());
@@ -134,6 +129,15 @@ asked, since its peers repair their own: repaired rows differed from a peer's, h
 Exits with 4 when a peer could not be reached, or a partition could not be compared with it. With --json: {partitionsCompared,
 partitionsDiffering, rowsRepaired, rowsHealed, nodesMissed}, with rowsLost if no other replica had the writes of some healed rows, and
 rowsWaiting if some are still damaged.`;
+
+/** A digest ignores the usual default of `--timeout`, so its help must not name one. */
+function withDigestTimeout(command: Command): Command {
+  const option = command.options.find(({ long }) => long === "--timeout");
+  if (option === undefined) return command;
+  option.description = "time limit of the whole digest in milliseconds";
+  option.defaultValueDescription = "none";
+  return command;
+}
 
 const DIGEST_HELP = `
 A node reads all its rows for this, which takes minutes if it has many millions. Without --timeout, the command waits for as long as

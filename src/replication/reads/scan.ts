@@ -43,9 +43,9 @@ const DOUBLINGS = 4;
 const ROWS_MAX = 256;
 /** A page ends after so many rounds of reading, however few rows they have found: a caller that waits may go elsewhere, and would begin anew there. */
 const REFILLS_MAX = 8;
-/** The page size for sets and maps, at most. A read costs about as much as so many rows. */
+/** The largest page for sets and maps. These rows cost about as much as one more read would. */
 const ELEMENTS_MAX = 64;
-/** The same once longer pages have mostly held more rows of the same key. */
+/** The largest page if the sets and maps are so large that a longer one would mostly hold rows of one key. */
 const LARGE_KEY_ELEMENTS = 16;
 /** Amid expired elements, a round may read so many of all partitions together. */
 const EXPIRED_ELEMENTS = 4_096;
@@ -107,8 +107,8 @@ export class Scan {
   #refills = 0;
   #hasBegun = false;
   #hasMetLargeRows = false;
-  /** Of the pages with more than `LARGE_KEY_ELEMENTS`: how many more had several keys than had one. */
-  #longPagesWorth = 0;
+  /** Each page beyond `LARGE_KEY_ELEMENTS` adds 1 if it had several keys, and subtracts 1 otherwise. */
+  #longPageScore = 0;
   /** Rows that are merged and not returned yet. */
   #ready: PageRow[] = [];
   #heldBytes = 0;
@@ -325,7 +325,7 @@ export class Scan {
       const share = Math.floor(EXPIRED_ELEMENTS / sources.length);
       return knob("scan-page-rows", Math.min(ROWS_MAX, Math.max(LARGE_KEY_ELEMENTS, share)));
     }
-    const elementsMax = this.#longPagesWorth < 0 ? LARGE_KEY_ELEMENTS : ELEMENTS_MAX;
+    const elementsMax = this.#longPageScore < 0 ? LARGE_KEY_ELEMENTS : ELEMENTS_MAX;
     const rowsMax = knob("scan-page-rows", this.#hasElements ? elementsMax : ROWS_MAX);
     const rowsMin = ROWS_MIN * 2 ** Math.min(DOUBLINGS, this.#refills - 1);
     return Math.min(rowsMax, Math.max(rowsMin, Math.ceil((2 * limit) / this.#sources.length)));
@@ -338,7 +338,7 @@ export class Scan {
     // one by one.
     this.#rows += Math.max(1, rows.length);
     const kept = this.#hasElements ? firstOfEachKey(rows) : rows;
-    if (rows.length > LARGE_KEY_ELEMENTS) this.#longPagesWorth += kept.length > 1 ? 1 : -1;
+    if (rows.length > LARGE_KEY_ELEMENTS) this.#longPageScore += kept.length > 1 ? 1 : -1;
     source.rows.push(...kept);
     this.#heldBytes += memoryOf(kept);
     source.upTo = upTo;

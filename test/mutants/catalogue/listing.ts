@@ -32,7 +32,7 @@ export const LISTING: readonly Mutant[] = [
     name: "list-of-a-cleared-partition",
     rule: "25",
     why: "the cache has forgotten a partition that was cleared",
-    edits: [{ file: COMMIT, find: " && !scan.mayHaveCleared", replace: "" }],
+    edits: [{ file: COMMIT, find: " && !scan.overlapsClear", replace: "" }],
   },
   {
     name: "list-trusts-overwrites",
@@ -56,7 +56,7 @@ export const LISTING: readonly Mutant[] = [
     name: "list-answers-for-its-neighbours",
     rule: "scans",
     why: "a range that begins in a map ends in it",
-    edits: [{ file: LISTS, find: "to <= endBelow(beginning) ?", replace: "to > beginning ?" }],
+    edits: [{ file: LISTS, find: "to <= prefixEnd(prefix) ?", replace: "to > prefix ?" }],
   },
   {
     name: "long-list-keeps-its-entry",
