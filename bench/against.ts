@@ -2,9 +2,6 @@
  * `npm run bench:against REV`: compares this build with that of another commit. Both clusters run at the same time, and
  * the load tool of each build measures them in turns.
  */
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import type { LocalCluster } from "../cluster/index.js";
 import { median } from "./ceilings/index.js";
 import { benchmark, calledWith, parseWords, wholeNumber } from "./command-line.js";
@@ -135,16 +132,9 @@ async function compare(ours: Build, theirs: Build, signal: AbortSignal): Promise
 }
 
 await runBenchmark(async (signal) => {
-  const root = await mkdtemp(join(tmpdir(), "atoll-against-"));
-  const builds: Build[] = [];
-  try {
-    process.stderr.write(`building ${rev}\n`);
-    await buildOf(rev, root, signal);
-    for (const folder of [packageRoot(), root]) builds.push(await Build.start(folder, signal));
-    const [ours, theirs] = builds;
-    if (ours !== undefined && theirs !== undefined) await compare(ours, theirs, signal);
-  } finally {
-    for (const build of builds) await build.end();
-    await rm(root, { recursive: true, force: true });
-  }
+  await using started = new AsyncDisposableStack();
+  const root = await buildOf(rev, started, signal);
+  const start = async (folder: string): Promise<Build> =>
+    started.adopt(await Build.start(folder, signal), (build) => build.end());
+  await compare(await start(packageRoot()), await start(root), signal);
 });

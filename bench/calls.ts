@@ -2,9 +2,6 @@
  * `npm run bench:calls`: measures the calls a second of each data type on three nodes, and the processor time of the nodes for a call.
  * With `--against`, the nodes of another commit take turns with those of this build. Both get their calls from this build's SDK.
  */
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { type AtollClient, connect, record, register } from "../src/client/index.js";
 import { median } from "./ceilings/index.js";
 import { benchmark, calledWith, parseWords, wholeNumber } from "./command-line.js";
@@ -48,12 +45,13 @@ function namesOf(count: number): string[] {
 }
 
 /** @param writeEach one call in so many puts a field, and the others get the map */
-function mapKind(name: string, fields: number, writeEach = 0): Kind {
+function mapKind(name: string, fields: number, writeEach?: number): Kind {
   const on: Kind["on"] = (db, bucket) => {
     const maps = db.map(bucket, { fields: record(register<string>()) });
     const put = (key: string, names: readonly string[]): Promise<unknown> =>
       maps.update(key, (map) => names.map((field) => map.fields.at(field).put(VALUE)));
-    const call: Call = (key, number) => (number % writeEach === 0 ? put(key, namesOf(1)) : maps.get(key));
+    const call: Call = (key, number) =>
+      writeEach !== undefined && number % writeEach === 0 ? put(key, namesOf(1)) : maps.get(key);
     return { fill: (key) => put(key, namesOf(fields)), call };
   };
   return { name, on };
@@ -175,13 +173,7 @@ await runBenchmark(async (signal) => {
     );
   await using started = new AsyncDisposableStack();
   const roots = [packageRoot()];
-  if (against !== undefined) {
-    const root = await mkdtemp(join(tmpdir(), "atoll-against-"));
-    started.defer(() => rm(root, { recursive: true, force: true }));
-    process.stderr.write(`building ${against}\n`);
-    await buildOf(against, root, signal);
-    roots.push(root);
-  }
+  if (against !== undefined) roots.push(await buildOf(against, started, signal));
   const builds: Build[] = [];
   for (const root of roots) {
     const cluster = await startThreeNodes(root, signal);

@@ -1,5 +1,7 @@
 /** What comparisons of two builds and of several stores share: the same cluster, the same rows and the same arithmetic. */
 import { execFile } from "node:child_process";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { type LocalCluster, startCluster } from "../cluster/index.js";
@@ -13,14 +15,24 @@ export const OPERATION_TIMEOUT_MS = 60_000;
 const OUTPUT_BYTES_MAX = 64 * 1024 * 1024;
 const ROWS = ["--keys", "uniform", "--key-size", String(KEY_BYTES), "--value-size", String(VALUE_BYTES)];
 
-/** Builds another commit in a folder of its own, from its own lockfile: it may not compile with our packages. */
-export async function buildOf(commit: string, root: string, signal: AbortSignal): Promise<void> {
-  const here = packageRoot();
-  await run("git", ["clone", "--quiet", "--no-checkout", here, root], { signal });
+/**
+ * Builds another commit from its own lockfile, because it may not compile with our packages. Returns the root of the checkout, which
+ * `cleanUp` removes.
+ */
+export async function buildOf(
+  commit: string,
+  cleanUp: AsyncDisposableStack,
+  signal: AbortSignal,
+): Promise<string> {
+  const root = await mkdtemp(join(tmpdir(), "atoll-against-"));
+  cleanUp.defer(() => rm(root, { recursive: true, force: true }));
+  process.stderr.write(`building ${commit}\n`);
+  await run("git", ["clone", "--quiet", "--no-checkout", packageRoot(), root], { signal });
   await run("git", ["-C", root, "checkout", "--quiet", commit], { signal });
   await run("npm", ["ci", "--silent", "--ignore-scripts", "--include=dev"], { cwd: root, signal });
   // Each side has to be built as it is shipped: later commits also join the compiled files.
   await run("npm", ["run", "--silent", "build"], { cwd: root, signal });
+  return root;
 }
 
 /** Starts three nodes in one region. @param root of the checkout that was built */
